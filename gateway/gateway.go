@@ -1,10 +1,13 @@
 package gateway
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
+	"maps"
+	"net"
 	"sync/atomic"
 	"time"
 
@@ -273,3 +276,71 @@ func (g *Gateway) onOpen(in *tunnel.Incoming) {
 	}
 	g.ingress.Serve(context.Background(), in, id)
 }
+
+// makeDrills gives drills what they break and measure.
+func (g *Gateway) makeDrills() {
+	g.looks = look.New(g.Table, g.pods, func() { g.feed.Poke() })
+	g.drills = fault.New(fault.Deps{
+		Instance: g.cfg.Instance, Now: g.now, Table: g.Table,
+		Connections: func(visit func(federation.ClusterName, string, net.Conn) error) { g.sweeper.Connections(visit) },
+		States:      func() map[federation.ClusterName]table.PathState { return g.paths.States() }, // made later
+		Mended:      func() { g.paths.Retry() },
+		Means:       g.cfg.FaultMeans, Changed: func() { g.feed.Poke() },
+		Probe: func(ctx context.Context, port federation.ServicePort) fault.Probed {
+			cluster, attempts, end, err := g.egress.Probe(ctx, port)
+			return fault.Probed{Cluster: cluster, Attempts: attempts, End: end, Err: err}
+		},
+		Request: func(ctx context.Context, port federation.ServicePort) fault.Probed {
+			cluster, attempts, err := g.egress.ProbeRequest(ctx, port)
+			return fault.Probed{Cluster: cluster, Attempts: attempts, Err: err}
+		},
+		Check: func(ctx context.Context, c federation.ClusterName, check federation.OrderedCheck) (bool, error) {
+			return g.egress.Check(ctx, c, check)
+		},
+		Answers: func(port federation.ServicePort) (now, earlier map[federation.ClusterName]telemetry.AnswerTotals) {
+			return g.recorder.Requests().Answers(port)
+		},
+		Degraded: func() []table.DegradedTarget { return g.egress.Degraded() },
+		Log:      g.deps.Log.With("room", "fault"),
+	})
+	g.deps.Identity.Lapse(func(peer identity.ID) bool {
+		return peer.Role == identity.RoleGateway && g.drills.Expired(peer.Cluster)
+	})
+}
+
+func (g *Gateway) order(all []federation.Order) { g.drills.Order(g.looks.Order(all)) }
+
+// Table is the one in force; never nil.
+func (g *Gateway) Table() *table.Table { return g.rules.Table() }
+
+// LeaseLapsed says whether this cluster is a service's active one, and lacks the lease to serve it.
+func (g *Gateway) LeaseLapsed(service federation.ServiceName) bool {
+	return g.rules.LeaseLapsed(service)
+}
+
+// beforeTable gives the parts what the first call under a new table needs.
+func (g *Gateway) beforeTable(was, t *table.Table) {
+	g.callers.Want(t.NeedsCallers())
+	g.recorder.Requests().SetCallers(t)
+	g.pods.SetInstance(t.InstanceID)
+	g.pods.SetZone(t.Replicas[g.cfg.Instance].Zone)
+	g.egress.SetDrained(t.Replicas[g.cfg.Instance].Drained)
+	if was.Version.Epoch == 0 || !sameBundles(was, t) {
+		if err := g.deps.Identity.SetBundles(t.Bundles); err != nil {
+			g.deps.Log.Warn("the route table's trust bundles cannot be applied, keeping the previous ones", "error", err)
+		}
+	}
+}
+
+// afterTable makes the parts follow a table that has come into force.
+func (g *Gateway) afterTable(was, t *table.Table) {
+	g.planner.Sync(was)
+	g.egress.Sync()
+	g.pods.Check(t.Served, g.feed.Poke)
+	if !federation.SameMap(was.Peers, t.Peers) || !sameBundles(was, t) { // else no certificate needs verifying again
+		g.sweeper.Tunnels()
+	}
+	g.feed.Poke() // the report acknowledges the version
+}
+
+func sameBundles(a, b *table.Table) bool { return maps.EqualFunc(a.Bundles, b.Bundles, bytes.Equal) }

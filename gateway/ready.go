@@ -1,8 +1,12 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"time"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 // Ready says whether the gateway can carry traffic: it has a valid identity and a
@@ -45,4 +49,44 @@ func (g *Gateway) awaitPeers(ctx context.Context) {
 	case <-g.rules.Loaded():
 		g.waited.Store(g.planner.AwaitCallers(ctx, g.cfg.PeerWait))
 	}
+}
+
+// Alive says which part of the gateway has stopped making progress; nil is none. It never waits, and depends on no
+// operator, peer or pod.
+func (g *Gateway) Alive() error { return g.watchdog.Err() }
+
+// watch runs the checks behind Alive.
+func (g *Gateway) watch(ctx context.Context) {
+	g.watchdog.Run(ctx, cmp.Or(g.cfg.watchdogTick, time.Second), g.deps.Log,
+		watchdog.Check{Part: "the route table", Pass: func() { watchdog.Pass(g.rules.Locks()...); g.planner.Ping() }},
+		watchdog.Check{Part: "the socket poller", Pass: socket.Ping},
+		watchdog.Check{Part: "the egress", Pass: func() { g.egress.Ping(ctx) }},
+		watchdog.Check{Part: "the ingress", Pass: g.ingress.Ping},
+		watchdog.Check{Part: "the report on paths, targets and pods", Pass: func() { g.Report() }},
+	)
+}
+
+// clientsMoved is the least time without a new client that shows that kube-proxy sends them to other gateways.
+const clientsMoved = 3 * time.Second
+
+// leave tells everybody that we are going. It stops the front after ShutdownDelay or, up to MaxShutdownDelay,
+// once no new client has come for half of that. A short pause proves nothing: kube-proxy picks gateways at random,
+// each node and Service follows in its own time, and some are called only now and then.
+func (g *Gateway) leave(stop context.CancelFunc) {
+	g.draining.Store(true)
+	g.feed.Poke()
+	g.ingress.Announce()
+	g.egress.Leave()
+	began, quiet := g.now(), max(clientsMoved, g.cfg.MaxShutdownDelay/2)
+	var look func()
+	look = func() {
+		t, passed := g.Table(), g.now()-began
+		wait := min(quiet-min(g.egress.Idle(), passed), g.cfg.MaxShutdownDelay-passed)
+		if imports := len(t.Routes) + len(t.PodRoutes); wait > 0 && imports > 0 {
+			time.AfterFunc(wait, look)
+			return
+		}
+		stop()
+	}
+	time.AfterFunc(g.cfg.ShutdownDelay, look)
 }

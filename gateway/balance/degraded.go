@@ -22,9 +22,6 @@ type LastLate struct {
 	Weight float64
 }
 
-// leavesDegraded says whether a degraded path may send the client to another cluster.
-func (in *Input) leavesDegraded() bool { return !in.Route.Affinity && !in.Route.Degraded.Off }
-
 // holdDegraded holds back each usable candidate with a degraded path if a later one is clearly better, and
 // with it those in between, which are not. all is sorted by rank.
 func holdDegraded(all []ranked) {

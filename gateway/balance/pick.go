@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/degraded"
@@ -223,3 +224,78 @@ func health(p Path) int {
 		return 1
 	}
 }
+
+// leavesDegraded says whether a degraded path may send the client to another cluster.
+func (in *Input) leavesDegraded() bool { return !in.Route.Affinity && !in.Route.Degraded.Off }
+
+// turns lists a route's targets in the order in which they are tried: the one whose turn it
+// is by the shares, then the tiers.
+func (in *Input) turns() []table.Target {
+	if !in.turn.made {
+		in.turn.number = in.Random(whole)
+	}
+	first := in.pick()
+	var out []table.Target
+	if first != nil {
+		out = append(out, *first)
+	}
+	for _, tier := range in.Route.Tiers {
+		for _, target := range in.order(tier.Targets) {
+			if first == nil || target.Cluster != first.Cluster {
+				out = append(out, target)
+			}
+		}
+	}
+	return out
+}
+
+// sameDistance is by how much the round trips of relayed paths may differ for their load to decide.
+const sameDistance = 5 * time.Millisecond
+
+// relayed ranks the relayed paths to a cluster that no direct path leads to. They are last resorts, the nearest first.
+func (in *Input) relayed(c federation.ClusterName, rank int) (rs []ranked) {
+	if in.Relayed == nil {
+		return nil
+	}
+	var nearest time.Duration
+	for _, p := range in.Relayed(in.Route.Port, c) {
+		if p.State == table.PathDown {
+			continue
+		}
+		if rtt := p.Quality.RTT; rtt > 0 && (nearest == 0 || rtt < nearest) {
+			nearest = rtt
+		}
+		rs = append(rs, ranked{Candidate: Candidate{Cluster: c, Gateway: p.Gateway, Via: p.Via, LastResort: true}, rank: rank, health: health(p.Path), load: p.InFlight, path: p.Path})
+	}
+	distance := func(r ranked) time.Duration { return max(r.path.Quality.RTT, nearest+sameDistance) }
+	slices.SortStableFunc(rs, func(a, b ranked) int {
+		return cmp.Or(cmp.Compare(a.health, b.health), cmp.Compare(distance(a), distance(b)), cmp.Compare(a.load, b.load))
+	})
+	return rs
+}
+
+// RelayedPath leads to a peer gateway through another cluster.
+type RelayedPath struct {
+	Gateway federation.GatewayAddress
+	Via     federation.ClusterName
+	Path
+}
+
+// Pick chooses the target that a new connection goes to first, by the targets' shares; r is
+// a random number. Nil is a route whose table tells no shares. It allocates nothing.
+func Pick(route *table.Route, r uint64) *table.Target {
+	at := uint16(r % whole) //nolint:gosec // less than whole
+	for i := range route.Tiers {
+		targets := route.Tiers[i].Targets
+		for j := range targets {
+			if at < targets[j].Share {
+				return &targets[j]
+			}
+			at -= targets[j].Share
+		}
+	}
+	return nil
+}
+
+// whole is what the shares of a route add up to.
+const whole = 1000

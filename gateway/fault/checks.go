@@ -1,14 +1,9 @@
 package fault
 
 import (
-	"context"
-	"fmt"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const (
@@ -39,93 +34,6 @@ func ownChecks(o federation.Order, port federation.ServicePort) (n int) {
 		}
 	}
 	return n
-}
-
-// standbys splits a route's clusters. One that is drained or cut off is a standby only if there is no other.
-func standbys(route table.Route, r *run) (standbys, targets []federation.ClusterName) {
-	var last []federation.ClusterName
-	for _, tier := range route.Tiers {
-		for _, t := range tier.Targets {
-			switch {
-			case !r.standsBy(t.Cluster):
-				targets = append(targets, t.Cluster)
-			case t.LastResort && !t.Failing:
-				last = append(last, t.Cluster)
-			default:
-				standbys = append(standbys, t.Cluster)
-			}
-		}
-	}
-	if len(standbys) == 0 {
-		standbys = last
-	}
-	return standbys[:min(len(standbys), federation.MaxCheckedStandbys)], targets
-}
-
-// planChecks gives each standby the checks that the order has for it, or else on an HTTP port the empty request.
-func (i *Injector) planChecks(route table.Route, r *run) (all []*standbyCheck) {
-	if !r.CheckStandbys || i.deps.Check == nil {
-		return nil
-	}
-	clusters, targets := standbys(route, r)
-	probe, probed := federation.OrderedCheck{Port: route.Port}, false
-	for _, cluster := range clusters {
-		before := len(all)
-		for _, c := range r.Checks {
-			if c.Port == route.Port && slices.Contains(c.Clusters, cluster) {
-				all = append(all, &standbyCheck{check: c, cluster: cluster})
-			} else if c.Port == route.Port && c.Request.Method != "" {
-				all = append(all, &standbyCheck{check: c, cluster: cluster, refusal: "its export does not allow the path"})
-			}
-		}
-		switch {
-		case len(all) > before:
-		case federation.IsHTTP(route.AppProtocol):
-			all, probed = append(all, &standbyCheck{check: probe, cluster: cluster}), true
-		default:
-			all = append(all, &standbyCheck{check: probe, cluster: cluster, refusal: "it has no check, and is no HTTP port"})
-		}
-	}
-	if probed && len(targets) > 0 {
-		all = append(all, &standbyCheck{check: probe, cluster: targets[0], control: true})
-	}
-	return all
-}
-
-// sendChecks begins those that are due. The caller holds the lock.
-func (i *Injector) sendChecks(ctx context.Context, r *run, m *meter, now time.Duration, sending *sync.WaitGroup) {
-	phase := r.phase()
-	for _, c := range m.checks {
-		if now < c.due || c.refusal != "" || phase > 1 || c.control && c.begun >= firstChecks || i.brokenByAnother(r, c) {
-			continue
-		}
-		if c.begun, c.due = c.begun+1, now+checkEvery; c.begun < firstChecks {
-			c.due = now + firstEvery
-		}
-		sending.Go(func() {
-			bounded, cancel := context.WithTimeout(ctx, checkTimeout)
-			defer cancel()
-			sent, err := i.deps.Check(bounded, c.cluster, c.check)
-			if err != nil && bounded.Err() != nil {
-				err = fmt.Errorf("no answer within %s", checkTimeout)
-			}
-			i.mu.Lock()
-			defer i.mu.Unlock()
-			if ctx.Err() == nil {
-				c.note(phase, sent, err)
-			}
-		})
-	}
-}
-
-// brokenByAnother says whether a concurrent drill takes the check's service from its cluster.
-func (i *Injector) brokenByAnother(own *run, c *standbyCheck) bool {
-	covers := func(cut federation.Cut) bool {
-		return cut.Service == (federation.ServiceName{}) || cut.Service == c.check.Port.Service
-	}
-	return slices.ContainsFunc(i.book.runs, func(r *run) bool {
-		return r != own && r.broken() && !r.standsBy(c.cluster) && slices.ContainsFunc(r.Cuts, covers)
-	})
 }
 
 func (c *standbyCheck) note(phase int, sent bool, err error) {

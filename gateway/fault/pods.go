@@ -1,6 +1,9 @@
 package fault
 
 import (
+	"cmp"
+	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -79,4 +82,46 @@ func (i *Injector) updatePodFaults() {
 			f.end()
 		}
 	}
+}
+
+// phases are those of a run, by the index that run.phase gives.
+func phases() [3]federation.DrillPhase {
+	return [...]federation.DrillPhase{federation.DrillBaseline, federation.DrillInjected, federation.DrillRestoring}
+}
+
+// markAnswers notes the totals if a phase has begun. The caller holds the lock.
+func (i *Injector) markAnswers(r *run, m *meter) {
+	for a := &m.answers; i.deps.Answers != nil && len(a.marks) <= r.phase(); {
+		mark, earlier := i.deps.Answers(m.port)
+		if len(a.marks) == 0 {
+			mark = earlier
+		}
+		a.marks = append(a.marks, mark)
+	}
+}
+
+// answers lists what the busiest clusters have answered in each phase. The caller holds the lock.
+func (i *Injector) answers(r *run, m *meter) (out []federation.DrillAnswers) {
+	a := &m.answers
+	if len(a.marks) == 0 {
+		return nil
+	}
+	now, _ := i.deps.Answers(m.port)
+	marks := append(slices.Clip(a.marks), now)
+	calls := func(c federation.ClusterName) uint32 { return now[c].Since(marks[0][c]).Counts.Total() }
+	clusters := append(slices.Collect(maps.Keys(now)), a.hung...)
+	slices.SortFunc(clusters, func(a, b federation.ClusterName) int {
+		return cmp.Or(cmp.Compare(calls(b), calls(a)), cmp.Compare(a, b))
+	})
+	for _, c := range slices.Compact(clusters) {
+		for n := range a.marks {
+			got, hung := marks[n+1][c].Since(marks[n][c]), n == 1 && slices.Contains(a.hung, c)
+			restarted := slices.Max(got.Counts[:]) > math.MaxInt32 // the import was made anew, and so were its totals
+			if c != "" && !restarted && (got.Counts.Total() > 0 || hung) {
+				out = append(out, federation.DrillAnswers{Cluster: c, Phase: phases()[n], Standby: r.standsBy(c), Counts: got.Counts, Writes: got.Writes,
+					Late: got.Late, Hung: hung, P50: got.Quantile(0.5), P99: got.Quantile(0.99)})
+			}
+		}
+	}
+	return out[:min(len(out), federation.MaxDrillAnswers)]
 }

@@ -3,19 +3,23 @@ package ingress
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/internal/limits"
 	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/proxyproto"
 	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -172,4 +176,58 @@ func blames(ctx context.Context, c *call, waited time.Duration) bool {
 		return false // we are going
 	}
 	return !c.over() || waited >= c.budget/2
+}
+
+func (g *Ingress) wait(ctx context.Context, c *call) endpoint.Wait {
+	return endpoint.Wait{Patience: g.cfg.EndpointTimeout, Gone: c.gone,
+		Over: func(err error) bool { return ctx.Err() != nil || c.over() || admission.Scarce(err) }}
+}
+
+// reviewCaller judges a stream again whose opener has stated another caller.
+func (g *Ingress) reviewCaller(s *tunnel.Stream) {
+	c := rules.Call{Way: rules.Inbound, Port: s.Port(), Cluster: s.PeerCluster(), Caller: s.Caller(), Open: true}
+	if err := g.deps.Calls.Rules.Authorize(g.deps.Table(), &c); err != nil {
+		s.Reset(err)
+	}
+}
+
+// stamped returns the connection to a pod as a client's bytes must reach it: with the caller header, if the
+// access rules ask for it.
+func (g *Ingress) stamped(pod *socket.Conn, c *call) tunnel.Local {
+	if !g.deps.Calls.Stamps(&c.Grant) {
+		return pod
+	}
+	port, cluster, caller, from := c.Port, c.Cluster, c.CurrentCaller, c.Stream
+	return httpproxy.NewStampedConn(pod, cluster, caller, func(err error) {
+		g.deps.Recorder.Refusals().Closed(telemetry.Ingress, port, cluster, caller(), telemetry.ReasonUnstampable)
+		g.deps.Log.Debug("connection closed", "service", port.String(), "error", err)
+		if from != nil {
+			from.Reset(tunnel.ErrDenied) // before the failed write can count against the pod
+		}
+	})
+}
+
+// Callers lists them in order, each once.
+func (g *Ingress) Callers() []Caller {
+	g.callers.mu.Lock()
+	defer g.callers.mu.Unlock()
+	return slices.Compact(slices.SortedFunc(maps.Values(g.callers.all), Caller.Compare))
+}
+
+func (c *call) request() endpoint.Request {
+	r := endpoint.Request{Pod: c.pod, Cluster: c.Cluster, Client: c.client.Addr(), Budget: c.budget}
+	if c.in != nil {
+		r.Session, r.SessionPod = c.in.Request.Session, c.in.Request.SessionPod
+	}
+	return r
+}
+
+// over says whether nobody waits for the answer any more.
+func (c *call) over() bool {
+	select {
+	case <-c.gone:
+		return true
+	default:
+		return c.expired()
+	}
 }

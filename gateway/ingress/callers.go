@@ -2,8 +2,6 @@ package ingress
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -20,13 +18,6 @@ type Caller struct {
 // Compare orders callers by cluster and gateway.
 func (c Caller) Compare(o Caller) int {
 	return cmp.Or(cmp.Compare(c.Cluster, o.Cluster), cmp.Compare(c.Gateway, o.Gateway))
-}
-
-// Callers lists them in order, each once.
-func (g *Ingress) Callers() []Caller {
-	g.callers.mu.Lock()
-	defer g.callers.mu.Unlock()
-	return slices.Compact(slices.SortedFunc(maps.Values(g.callers.all), Caller.Compare))
 }
 
 // callers are kept apart from the data tunnels, of which there may be thousands: each report lists them.

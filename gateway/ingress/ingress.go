@@ -20,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/fault"
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
@@ -29,6 +30,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/internal/udp"
+	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -307,4 +309,155 @@ func (g *Ingress) Doubt(c federation.ClusterName, instance string) {
 			t.Probe(g.cfg.Silence)
 		}
 	}
+}
+
+const (
+	// beatsReturn is how long the peers' beats have to find the successor before they are
+	// asked for more.
+	beatsReturn = 500 * time.Millisecond
+	// dismissal bounds how long it takes to send all tunnels to the successor, at most one
+	// every dismissEach: each costs both ends a handshake.
+	dismissal, dismissEach = 3 * time.Second, 10 * time.Millisecond
+	// lastOpens is how long what peers open while DRAIN is on its way is still served.
+	lastOpens = time.Second
+)
+
+// Succeeded tells that another process has our address: peers shall find that one. Run's
+// context ends next.
+func (g *Ingress) Succeeded() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.succeeded = true
+}
+
+// handOver sends the peers to the successor, if there is one. Beats go first, so that
+// nobody takes the address for dead; then one tunnel after another. Until all are told,
+// whatever is opened is served.
+func (g *Ingress) handOver() {
+	g.mu.Lock()
+	succeeded := g.succeeded
+	g.mu.Unlock()
+	if !succeeded {
+		return
+	}
+	var data []*tunnel.Tunnel
+	for _, t := range g.tunnelsNow() {
+		if h, ok := t.Peer(); ok && h.Purpose == tunnel.ForBeats {
+			t.Close(tunnel.ErrClosed)
+		} else {
+			data = append(data, t)
+		}
+	}
+	if len(data) == 0 {
+		return
+	}
+	time.Sleep(beatsReturn)
+	each := min(dismissEach, dismissal/time.Duration(len(data)))
+	for _, t := range data {
+		g.sayDrain(t)
+		time.Sleep(each)
+	}
+	time.Sleep(lastOpens)
+}
+
+// dialler is the path to whoever has dialled a tunnel; nil if the table does not have it, or
+// the tunnel has another purpose, is relayed, or has not said HELLO.
+func (g *Ingress) dialler(t *tunnel.Tunnel, purpose tunnel.Purpose) *tunnel.Path {
+	h, ok := t.Peer()
+	if !ok || h.Purpose != purpose || t.Via() != "" {
+		return nil
+	}
+	return g.deps.Paths.Find(h.Cluster, h.Instance) // the cluster is the certificate's
+}
+
+// offer gives a tunnel that takes a stream to the path of who has dialled it, for streams of ours.
+func (g *Ingress) offer(t *tunnel.Tunnel) {
+	if p := g.dialler(t, tunnel.ForData); p != nil {
+		p.Adopt(t)
+	}
+}
+
+// vouch tells the path of who has dialled a beat connection that its peer reaches us.
+func (g *Ingress) vouch(t *tunnel.Tunnel) {
+	if p := g.dialler(t, tunnel.ForBeats); p != nil {
+		if p.PeerBeats(t); t.Err() != nil { // its end may have been told already
+			p.PeerBeatsEnd(t)
+		}
+	}
+}
+
+// Offer does both with all tunnels, once there are new paths: a gateway may have dialled us before
+// the table had it.
+func (g *Ingress) Offer() {
+	for _, t := range g.tunnelsNow() {
+		g.vouch(t)
+		g.offer(t)
+	}
+}
+
+// Views lists the tunnels by cluster, gateway and address.
+func (g *Ingress) Views() []View {
+	g.mu.Lock()
+	out := make([]View, 0, len(g.live))
+	for t, id := range g.live {
+		v := View{Cluster: id.Cluster, Via: t.Via(), Remote: t.Conn().RemoteAddr().String(), Busy: !t.Idle()}
+		if h, ok := t.Peer(); ok {
+			v.Gateway, v.Beats = h.Instance, h.Purpose == tunnel.ForBeats
+		}
+		out = append(out, v)
+	}
+	g.mu.Unlock()
+	slices.SortFunc(out, func(a, b View) int {
+		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Gateway, b.Gateway), cmp.Compare(a.Remote, b.Remote))
+	})
+	return out
+}
+
+// Load is what is in hand now.
+func (g *Ingress) Load() Load {
+	load := Load{Tunnels: g.tunnels.InUse(), Streams: g.limits.InUse()}
+	load.Handshakes, load.Waiting, load.Gossip = g.port.Load()
+	return load
+}
+
+// Ping returns unless a lock that all streams pass is stuck.
+func (g *Ingress) Ping() {
+	watchdog.Pass(&g.mu, &g.callers.mu)
+	g.limits.Ping()
+	g.udp.Get(nil)
+	g.pods.Ping()
+	g.port.Ping()
+}
+
+// pace is bulk.Pace for what a tunnel's stream does not count: datagrams, and connections without one.
+func (g *Ingress) pace(port federation.ServicePort) func(bytes int) {
+	return bulk.Pace(limits.CPU{Room: g.deps.Room, Table: g.deps.Table, Recorder: g.deps.Recorder}, bulk.Flow{Port: port, Inbound: true})
+}
+
+// traceRequest samples a request that is about to go to its pod. The result is nil for most.
+func (g *Ingress) traceRequest(rec *telemetry.Access, began time.Time, r *httpproxy.Request) *tracing.Call {
+	traced := g.deps.Tracer.Request(tracing.Origin{Side: telemetry.Ingress, Service: rec.Service, Client: rec.Client,
+		Cluster: rec.Cluster, Gateway: rec.Gateway, Began: began}, r)
+	traced.Attempt(tracing.Target{})
+	return traced
+}
+
+// View is one tunnel that a peer has dialled, for the admin endpoint.
+type View struct {
+	Cluster federation.ClusterName
+	// Gateway is the peer's instance, empty until it has said HELLO.
+	Gateway string
+	Remote  string                 // where it comes from
+	Via     federation.ClusterName `json:",omitempty"` // relays it
+	Beats   bool                   // it carries no streams
+	Busy    bool                   // it carries streams
+}
+
+// Load is what the ingress has in hand.
+type Load struct {
+	// Handshakes are connections that have not authenticated yet; Waiting those of them
+	// that wait for a seat, or a turn at public-key work.
+	Handshakes, Waiting int
+	Tunnels, Streams    int
+	Gossip              int
 }

@@ -1,6 +1,8 @@
 package socket
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -322,3 +324,88 @@ func (r control) Control(f func(uintptr)) error {
 
 func (control) Read(func(uintptr) bool) error  { return errors.ErrUnsupported }
 func (control) Write(func(uintptr) bool) error { return errors.ErrUnsupported }
+
+// PaceReads has the reader call pace with the bytes that it has read, before it waits for more. pace may block.
+func (c *Conn) PaceReads(pace func(bytes int)) { c.pace.Store(&readPace{wait: pace}) }
+
+// ResetOnExit makes the kernel reset the connection if the process exits before Close or CloseWrite. Otherwise the peer
+// would see a normal EOF, and mistake truncated data for complete.
+func (c *Conn) ResetOnExit() { c.resetsOnExit.Store(c.SetLinger(0) == nil) }
+
+// endInOrder undoes ResetOnExit, so that the kernel still delivers buffered data after a close. The caller must keep the descriptor open.
+func (c *Conn) endInOrder() {
+	if c.resetsOnExit.Swap(false) {
+		_ = unix.SetsockoptLinger(c.fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{})
+	}
+}
+
+// moveOver lets the reader wait in Go's poller from now on. Where that fails all stays as it is.
+func (c *Conn) moveOver() {
+	_ = c.do(func(fd int) (err error) {
+		c.file = os.NewFile(uintptr(fd), "socket")
+		d := &direct{file: c.file}
+		d.look = d.ready
+		d.raw, err = d.file.SyscallConn()
+		if err := errors.Join(err, d.file.SetReadDeadline(time.Time{})); err != nil { // only what is polled has deadlines
+			return err
+		}
+		c.in.mu.Lock()
+		c.in.direct = d
+		c.in.mu.Unlock()
+		return all.rewatch(c, 0, incoming&^unix.EPOLLET)
+	})
+}
+
+// arrive waits for the other end's answer.
+func (c *Conn) arrive(ctx context.Context, patience time.Duration) error {
+	if err := all.clogged(c); err != nil {
+		return err
+	}
+	c.out.until(time.Now().Add(patience))
+	defer c.out.until(time.Time{})
+	defer context.AfterFunc(ctx, func() { c.out.until(time.Unix(1, 0)) })()
+	for {
+		if _, err := c.out.wait(false); err != nil && !connected(c.fd) { // it may be this process that is late
+			return cmp.Or(context.Cause(ctx), err)
+		}
+		if n, err := unix.GetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_ERROR); err != nil || n != 0 {
+			return os.NewSyscallError("connect", errors.Join(err, unix.Errno(n)))
+		}
+		if connected(c.fd) {
+			return nil
+		}
+	}
+}
+
+// Delay makes Read return everything that arrives, the end included, later and in order. by is asked at
+// each arrival, and the delay ends for good when it returns 0. About limit bytes are under way at most,
+// like a TCP window. Delay has no effect while an earlier one lasts. Drills use it.
+//
+// The caller must read only with Read. A deadline ends that only once the bytes under way have been read.
+func (c *Conn) Delay(by func() time.Duration, limit int) {
+	if c.delayed.Load() != nil {
+		return
+	}
+	l := &delayLine{conn: c, by: by, limit: limit}
+	l.changed.L = &l.mu
+	c.delayed.CompareAndSwap(nil, l)
+}
+
+// readPace is used by the reader alone.
+type readPace struct {
+	wait func(bytes int)
+	read int // since the last wait
+}
+
+func (p *readPace) add(bytes int) {
+	if p != nil {
+		p.read += bytes
+	}
+}
+
+func (p *readPace) await() {
+	if p != nil && p.read > 0 {
+		p.wait(p.read)
+		p.read = 0
+	}
+}

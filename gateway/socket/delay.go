@@ -18,20 +18,6 @@ const (
 	chunkOverhead = 64
 )
 
-// Delay makes Read return everything that arrives, the end included, later and in order. by is asked at
-// each arrival, and the delay ends for good when it returns 0. About limit bytes are under way at most,
-// like a TCP window. Delay has no effect while an earlier one lasts. Drills use it.
-//
-// The caller must read only with Read. A deadline ends that only once the bytes under way have been read.
-func (c *Conn) Delay(by func() time.Duration, limit int) {
-	if c.delayed.Load() != nil {
-		return
-	}
-	l := &delayLine{conn: c, by: by, limit: limit}
-	l.changed.L = &l.mu
-	c.delayed.CompareAndSwap(nil, l)
-}
-
 // delayLine holds what has arrived on a connection until it is due.
 type delayLine struct {
 	conn  *Conn

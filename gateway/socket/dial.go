@@ -1,7 +1,6 @@
 package socket
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -43,27 +42,6 @@ func dial(ctx context.Context, to netip.AddrPort, patience time.Duration) (*Conn
 		return nil, err
 	}
 	return c, nil
-}
-
-// arrive waits for the other end's answer.
-func (c *Conn) arrive(ctx context.Context, patience time.Duration) error {
-	if err := all.clogged(c); err != nil {
-		return err
-	}
-	c.out.until(time.Now().Add(patience))
-	defer c.out.until(time.Time{})
-	defer context.AfterFunc(ctx, func() { c.out.until(time.Unix(1, 0)) })()
-	for {
-		if _, err := c.out.wait(false); err != nil && !connected(c.fd) { // it may be this process that is late
-			return cmp.Or(context.Cause(ctx), err)
-		}
-		if n, err := unix.GetsockoptInt(c.fd, unix.SOL_SOCKET, unix.SO_ERROR); err != nil || n != 0 {
-			return os.NewSyscallError("connect", errors.Join(err, unix.Errno(n)))
-		}
-		if connected(c.fd) {
-			return nil
-		}
-	}
 }
 
 // Adopt takes a connection of package net over, which ends with that.

@@ -5,8 +5,6 @@ import (
 	"os"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // A reader that poll tells of its bytes is made ready by another goroutine, for which Go wakes up
@@ -23,23 +21,6 @@ type direct struct {
 	raw    syscall.RawConn // file's
 	look   func(fd uintptr) bool
 	looked bool // the reader's: since the wait has begun
-}
-
-// moveOver lets the reader wait in Go's poller from now on. Where that fails all stays as it is.
-func (c *Conn) moveOver() {
-	_ = c.do(func(fd int) (err error) {
-		c.file = os.NewFile(uintptr(fd), "socket")
-		d := &direct{file: c.file}
-		d.look = d.ready
-		d.raw, err = d.file.SyscallConn()
-		if err := errors.Join(err, d.file.SetReadDeadline(time.Time{})); err != nil { // only what is polled has deadlines
-			return err
-		}
-		c.in.mu.Lock()
-		c.in.direct = d
-		c.in.mu.Unlock()
-		return all.rewatch(c, 0, incoming&^unix.EPOLLET)
-	})
 }
 
 // ready says whether a wait is over. Go forgets what it was told before the wait began, so the

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Recorder counts and logs.
@@ -186,4 +188,48 @@ func (r *Recorder) Suspect(yes bool) {
 		v = 1
 	}
 	r.suspect.Set(v)
+}
+
+// Forbidden counts and logs what a residency has kept from a cluster.
+func (r *Recorder) Forbidden(side string, why *table.Forbidden) {
+	r.forbidden.WithLabelValues(side, why.Port.String(), string(why.Cluster), why.Policy.String(), why.Rule).Inc()
+	message := "refused by residency"
+	if why.Rule == table.RuleActive || why.Rule == table.RuleLease {
+		message = "refused by a fence"
+	}
+	r.log.LogAttrs(context.Background(), slog.LevelWarn, message, slog.String("side", side), slog.String("service", why.Port.String()),
+		slog.String("cluster", string(why.Cluster)), slog.String("policy", why.Policy.String()), slog.String("rule", why.Rule))
+}
+
+// UDP finds the series of a service port.
+func (r *Recorder) UDP(side string, port federation.ServicePort) *UDP {
+	m, service := &r.udp, port.String()
+	return &UDP{
+		Flows: m.flows.WithLabelValues(side, service), Of: port.Service, side: side, service: service, metrics: m,
+		Out: m.datagrams.WithLabelValues(side, service, "out"), In: m.datagrams.WithLabelValues(side, service, "in"),
+	}
+}
+
+// OverShare counts a call that is refused so that other services keep a share of a limit.
+func (r *Recorder) OverShare(service federation.ServiceName) {
+	r.overShare.WithLabelValues(service.String()).Inc()
+}
+
+// Refusals applies and records access rules.
+func (r *Recorder) Refusals() *Refusals { return r.refusals }
+
+func newForbidden() *prometheus.CounterVec {
+	return prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "causeway_gateway_forbidden_total",
+		Help: "Connections refused or closed by a residency rule or a fence, by side, service, forbidden cluster, policy and rule.",
+	}, []string{"side", "service", "cluster", "policy", "rule"})
+}
+
+func newOverShare(reg prometheus.Registerer) *prometheus.CounterVec {
+	counter := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
+		Name: "causeway_gateway_over_share_total",
+		Help: "Calls that were refused because their service, or its namespace, holds its whole share of streams, memory or file descriptors. The service has no port here.",
+	}, []string{"service"})
+	counter.WithLabelValues("") // so that the metric exists before the first refusal
+	return counter
 }

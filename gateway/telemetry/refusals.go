@@ -64,9 +64,6 @@ func newRefusals(reg prometheus.Registerer, log *slog.Logger) *Refusals {
 	return r
 }
 
-// Refusals applies and records access rules.
-func (r *Recorder) Refusals() *Refusals { return r.refusals }
-
 // Admit says whether a new call may reach this cluster's pods.
 func (r *Refusals) Admit(side string, t *table.Table, port federation.ServicePort, cluster federation.ClusterName, caller access.Caller) bool {
 	d := authorize(t, port.Service, cluster, caller)

@@ -44,15 +44,6 @@ type UDP struct {
 	metrics       *udpMetrics
 }
 
-// UDP finds the series of a service port.
-func (r *Recorder) UDP(side string, port federation.ServicePort) *UDP {
-	m, service := &r.udp, port.String()
-	return &UDP{
-		Flows: m.flows.WithLabelValues(side, service), Of: port.Service, side: side, service: service, metrics: m,
-		Out: m.datagrams.WithLabelValues(side, service, "out"), In: m.datagrams.WithLabelValues(side, service, "in"),
-	}
-}
-
 // Drop is the reason why a datagram was dropped.
 type Drop string
 

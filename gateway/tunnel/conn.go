@@ -8,8 +8,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
 // closeWait is how long a closed Conn waits for the peer's end before it resets the stream.
@@ -20,19 +18,6 @@ const closeWait = 5 * time.Second
 type Conn struct {
 	s    *Stream
 	once sync.Once
-}
-
-// Conn gives the stream to the caller, instead of Relay. With early data it may be
-// written to before the peer has accepted.
-func (s *Stream) Conn() (*Conn, error) {
-	s.mu.Lock()
-	if s.ended {
-		s.mu.Unlock()
-		return nil, s.failure()
-	}
-	s.read = true
-	s.deliver()
-	return &s.conn, nil
 }
 
 // Read implements net.Conn.
@@ -128,13 +113,3 @@ func (c *Conn) SetReadDeadline(time.Time) error { return os.ErrNoDeadline }
 
 // SetWriteDeadline implements net.Conn.
 func (c *Conn) SetWriteDeadline(time.Time) error { return os.ErrNoDeadline }
-
-// SyscallConn implements syscall.Conn: the socket under the stream's tunnel, for its
-// options, which hold for all streams on it. It must not be read or written.
-func (s *Stream) SyscallConn() (syscall.RawConn, error) {
-	c, ok := tcpinfo.Below(s.t.conn).(syscall.Conn)
-	if !ok {
-		return nil, errors.ErrUnsupported
-	}
-	return c.SyscallConn()
-}

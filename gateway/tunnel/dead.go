@@ -33,22 +33,3 @@ type watched struct {
 	received int64         // by the stream, at the last look
 	moved    time.Duration // when that had changed
 }
-
-// leadsNowhere says whether the stream's near end has died without a word.
-func (s *Stream) leadsNowhere() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	local, ok := s.local.(net.Conn)
-	if !ok {
-		return false
-	}
-	w, now := &s.watched, s.t.now()
-	if n := s.received.Load(); n != w.received || s.delivering {
-		w.received, w.moved = n, now
-	}
-	// Thousands are idle: nothing of theirs waits for an acknowledgement, and a look is a system call.
-	if w.acks.missed == 0 && now-w.moved > deadAfter {
-		return false
-	}
-	return w.acks.Dead(local, now)
-}

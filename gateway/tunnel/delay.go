@@ -18,25 +18,6 @@ type delayFloor struct {
 	doubt time.Duration
 }
 
-// confirmLateness corrects the lateness of an OPEN on a tunnel that was slow to start. If this process hung then, HELLO
-// has waited as long as OPEN, which therefore looks punctual. A PONG gives a fresh sample. Without one the stream expires.
-func (t *Tunnel) confirmLateness(in *Incoming) {
-	if t.floor.doubt <= in.Request.Budget || t.lastPong.Load() != 0 && t.LastPong() < in.received {
-		return
-	}
-	t.Ping()
-	select {
-	case <-t.ponged:
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		in.Lateness = t.floor.late(in.received, in.Request.Sent)
-		return
-	case <-in.done:
-	case <-time.After(in.Request.Budget):
-	}
-	in.Lateness = t.floor.doubt
-}
-
 // sample takes a frame that was sent at sent (their clock) and received at now (ours).
 func (f *delayFloor) sample(now, sent time.Duration) {
 	f.roll(now)

@@ -89,22 +89,6 @@ func (p *Path) warm() int {
 	return 0
 }
 
-// shrinkEvery bounds how often all paths are gone through for those who are refused.
-const shrinkEvery = 100 * time.Millisecond
-
-// Shrink closes the idle tunnels that demand has left behind, for a process that is short of descriptors
-// or memory: by themselves they go within minutes, and keep clients out meanwhile. The warm ones
-// of paths that are wanted stay, and as many as a peer may need that has no other way to us.
-func (s *Set) Shrink() {
-	now, next := s.deps.Now(), s.nextShrink.Load()
-	if int64(now) < next || !s.nextShrink.CompareAndSwap(next, int64(now+shrinkEvery)) {
-		return
-	}
-	for _, p := range s.list() {
-		p.shrink()
-	}
-}
-
 func (p *Path) shrink() {
 	p.usage.shrunk.Store(int64(max(p.deps.Now(), 1)))
 	sole := p.prober.Sole()

@@ -36,32 +36,6 @@ func (l *peerLag) note(now, lag time.Duration) {
 	l.lag.Store(int64(min(lag, maxPeerLag)))
 }
 
-// PeerLag is how late the peer gateway says that it is; 0 if it keeps up.
-func (p *Path) PeerLag() time.Duration {
-	lag := time.Duration(p.peerLag.lag.Load())
-	if lag == 0 || p.deps.Now()-time.Duration(p.peerLag.at.Load()) > peerLagLasts {
-		return 0
-	}
-	return lag
-}
-
-// Lag is how much of a path's round trip may be due to the two gateways; 0 if there is no such path.
-func (s *Set) Lag(k Key) time.Duration {
-	if p := s.Path(k); p != nil {
-		return p.probeLag()
-	}
-	return 0
-}
-
-// probeLag is how much of a PING's round trip may be due to the two gateways.
-func (p *Path) probeLag() time.Duration {
-	lag := min(p.PeerLag(), maxPeerStall)
-	if p.deps.CPU != nil {
-		lag += p.deps.CPU.Lag()
-	}
-	return lag
-}
-
 // ErrLagged marks an OPEN that has expired because one of the two gateways has fallen behind meanwhile.
 var ErrLagged = errors.New("a gateway was short of CPU")
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"time"
-
-	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
 // ErrOld ends a tunnel whose certificates come to their end, or have, or whose key has been used
@@ -29,57 +27,6 @@ type leave struct {
 	peerRetired bool      // the peer has
 	closing     bool      // our sending side is being closed
 	fate        error     // why it is about to be closed; whoever is first to close it says that
-}
-
-// retire ends the tunnel without harm to any stream. If it is not shared and carries one, the caller
-// tries again later.
-func (t *Tunnel) retire(cause error) {
-	t.mu.Lock()
-	switch {
-	case t.shared.Load():
-		announced := t.leave.announced
-		t.leave.retired, t.leave.announced = true, true
-		t.mu.Unlock()
-		if !announced {
-			t.queue(AppendFrame(nil, TypeGoAway, 0, nil))
-		}
-	case len(t.streams.byID) == 0:
-		t.shut(cause)
-	default:
-		t.leave.retired = t.cfg.Dialer // whose pool then ends it; an acceptor would race with the next OPEN
-		t.mu.Unlock()
-	}
-}
-
-func (t *Tunnel) onGoAway() {
-	t.mu.Lock()
-	t.leave.peerRetired = true
-	t.mu.Unlock()
-	t.closeIfDismissed()
-}
-
-// closeIfDismissed closes the sending side of a tunnel that is empty after the peer's GOAWAY.
-func (t *Tunnel) closeIfDismissed() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !t.leave.peerRetired || t.leave.closing || len(t.streams.byID) > 0 || t.err != nil {
-		return
-	}
-	t.leave.closing = true
-	t.work.Go(func() { // under the lock: the tunnel's end comes before or after, so Run waits for it
-		err := t.out.Finish(ErrClosed)
-		if socket, ok := tcpinfo.Below(t.conn).(interface{ CloseWrite() error }); !ok || err != nil || socket.CloseWrite() != nil {
-			t.Close(ErrClosed)
-		}
-	})
-}
-
-// emptied is told that the last stream has left.
-func (t *Tunnel) emptied() {
-	t.closeIfDismissed()
-	if t.hooks.OnIdle != nil {
-		t.hooks.OnIdle(t)
-	}
 }
 
 // Finish retires the shared tunnels among these, and waits until they have ended or ctx does. A

@@ -151,9 +151,6 @@ func (in *Incoming) awaitsAnswer() error {
 // podIDLen is the length of OPENED's payload, if it has one.
 const podIDLen = 4
 
-// SessionPod is the pod that the peer has named with its acceptance, which must have come; 0 is none.
-func (s *Stream) SessionPod() uint32 { return s.sessionPod }
-
 // Accept tells the opener that an endpoint has taken the connection. pod names it for the cookie of a user's session; 0 names none.
 func (in *Incoming) Accept(pod uint32) error {
 	var id [podIDLen]byte
@@ -232,4 +229,81 @@ func decodeNack(payload []byte) *NackError {
 		e.Dial, e.PodPort = table.ErrorKind(payload[1]), binary.BigEndian.Uint16(payload[2:])
 	}
 	return e
+}
+
+// reserveSweeps is for how many sweeps a part of the reserve may lie unclaimed before the peer gets it back.
+const reserveSweeps = 3
+
+// claim gives a new stream of ours a part of the peer's reserve, and returns how much. The opener keeps what
+// it sends before OPENED, so its own budget pays too. The caller holds the tunnel's lock.
+func (t *Tunnel) claim(s *Stream, expected int64) int64 {
+	if expected <= mux.BaseWindow || t.reserves.held == 0 {
+		return 0
+	}
+	n := t.cfg.Budget.Borrow(min(mux.Excess(expected), t.reserves.held))
+	s.claimed.Store(n)
+	s.credit.Add(n)
+	t.reserves.held -= n
+	t.reserves.lowest = min(t.reserves.lowest, t.reserves.held)
+	return n
+}
+
+// onReserve takes CREDIT or RELEASE for the tunnel itself.
+func (t *Tunnel) onReserve(typ Type, n int64) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if typ == TypeRelease {
+		return t.reserves.granted.Release(t.cfg.Budget, n)
+	}
+	t.reserves.held += n
+	if t.reserves.held > maxCredit {
+		return fmt.Errorf("%w: a reserve of more than %d bytes", errProtocol, maxCredit)
+	}
+	return nil
+}
+
+// releaseReserve gives back the part of the reserve that no stream has needed for a whole period.
+func (t *Tunnel) releaseReserve() {
+	t.mu.Lock()
+	r, unused := &t.reserves, int64(0)
+	if r.sweeps++; r.sweeps == reserveSweeps {
+		unused = r.lowest
+		r.held -= unused
+		r.lowest, r.sweeps = r.held, 0
+	}
+	if unused == 0 {
+		t.mu.Unlock()
+		return
+	}
+	backlog := t.out.Queue(appendCount(nil, TypeRelease, 0, unused))
+	t.mu.Unlock()
+	t.flushSoon(backlog)
+}
+
+// MaxDrain is the longest grace period that a DRAIN frame announces.
+const MaxDrain = 24 * time.Hour
+
+// DrainWithin asks the peer to open no more streams, and announces how long the open ones may continue. A later call
+// replaces that deadline.
+func (t *Tunnel) DrainWithin(left time.Duration) {
+	ms := uint32(min(max(left, 0), MaxDrain).Milliseconds()) //nolint:gosec // bounded
+	t.queue(AppendFrame(nil, TypeDrain, 0, binary.BigEndian.AppendUint32(nil, ms)))
+}
+
+// deadlineLen is the size of a DRAIN frame's payload, which holds the milliseconds until the deadline.
+const deadlineLen = 4
+
+func decodeDeadline(payload []byte) time.Time {
+	if len(payload) < deadlineLen {
+		return time.Time{}
+	}
+	return time.Now().Add(time.Duration(binary.BigEndian.Uint32(payload)) * time.Millisecond)
+}
+
+// reserves is the credit for streams that are not open yet, in both directions. The tunnel's lock guards it.
+type reserves struct {
+	granted mux.Reserve // to the peer
+	held    int64       // from the peer
+	lowest  int64       // of held, in this period
+	sweeps  int         // of this period
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -393,3 +394,77 @@ func (p *Path) Release(t *Tunnel) {
 // Lends says whether the next stream would get a tunnel that the peer has dialled, and the peer
 // has lately been heard on one of its beats.
 func (p *Path) Lends() bool { return p.pool.Borrows() && p.prober.PeerSpeaks() }
+
+// Retire asks for no more than that the streams under way may end: nothing is dialled
+// ahead any more, and Run ends with the last of them. Called once the peer gateway has
+// left the table.
+func (p *Path) Retire() { p.retire.Do(func() { close(p.retired) }) }
+
+func (p *Path) isRetired() bool {
+	select {
+	case <-p.retired:
+		return true
+	default:
+		return false
+	}
+}
+
+// renew ends one beat, for the other one has to vouch for the path meanwhile, and some data tunnels.
+func (p *Path) renew(worn func(*Tunnel) bool) {
+	all := p.dialled.appendTo(nil)
+	if i := slices.IndexFunc(all, func(t *Tunnel) bool { return t.cfg.Purpose == ForBeats && worn(t) }); i >= 0 {
+		all[i].retire(ErrOld)
+	}
+	for _, t := range p.pool.TakeWorn(func(t *pooled) bool { return worn((*Tunnel)(t)) }) {
+		(*Tunnel)(t).retire(ErrOld)
+	}
+}
+
+// Answered tells the path what one OPEN took to be answered, or for how long its answer
+// was awaited in vain while the path lived. An answer is the peer gateway's own word, and
+// as good a sign of life as a PONG that a busy peer comes to later.
+func (p *Path) Answered(took time.Duration, inVain bool) {
+	if inVain {
+		took *= 2
+	} else {
+		p.prober.Heard(p.deps.Now())
+	}
+	for {
+		old := p.answers.took.Load()
+		next := max(int64(took), old-old/8)
+		if next == old || p.answers.took.CompareAndSwap(old, next) {
+			return
+		}
+	}
+}
+
+// AnswerTime is the longest that an OPEN took lately to be answered; each answer since
+// takes an eighth off. 0 is not known. Who waits less than that on a path that lives gives
+// a busy peer its work twice.
+func (p *Path) AnswerTime() time.Duration { return time.Duration(p.answers.took.Load()) }
+
+// Full tells the path that its gateway has refused an OPEN because it has no room itself.
+func (p *Path) Full() { p.answers.fullAt.Store(int64(max(p.deps.Now(), 1))) }
+
+// Works says whether the path can carry a stream, be it on a tunnel that the peer has dialled.
+func (p *Path) Works() bool { return p.State() != table.PathDown || p.worksByPeer() }
+
+// worksByPeer is Lends without the seconds after a cut, in which the peer's tunnels still stand.
+func (p *Path) worksByPeer() bool { return p.Lends() && p.prober.PeerOutlivesPath() }
+
+// unpark returns a tunnel to the pool if it was parked. Its reader calls that after a PONG.
+func (p *Path) unpark(t *Tunnel) {
+	if t.parkedUntil.Swap(0) != 0 {
+		p.pool.Greeted((*pooled)(t))
+		p.pool.Release((*pooled)(t))
+	}
+}
+
+// Awaited is how much of a silence timeout is left in which the peer may yet answer on a tunnel that stands. It is 0 for
+// a path that answers, and for one whose tunnels have been reset.
+func (p *Path) Awaited(timeout time.Duration) time.Duration {
+	if p.State() != table.PathDown && !p.Suspect() || !slices.ContainsFunc(p.dialled.appendTo(nil), (*Tunnel).Shared) {
+		return 0
+	}
+	return max(0, timeout-(p.deps.Now()-time.Duration(p.suspicion.heard.Load())))
+}

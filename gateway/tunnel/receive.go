@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/access"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
@@ -264,4 +265,154 @@ func (t *Tunnel) onReset(h Header, payload []byte) error {
 		t.emptied()
 	}
 	return nil
+}
+
+func (t *Tunnel) streamCount() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.streams.byID)
+}
+
+// A late answer is a response that starts after the gateway that opened the stream has sent FIN. Only that gateway can
+// detect whether its client still reads, and the stream has usually ended by the time it knows. The accepting gateway
+// therefore remembers such streams for a while, so that it can still handle an UNDELIVERED frame.
+const (
+	// lateAnswerTTL is how long such a stream is remembered. It covers the longest round trip, plus the time that the
+	// opening gateway needs to detect a disconnected client.
+	lateAnswerTTL = 5 * time.Second
+	// maxLateAnswers limits the streams that one tunnel remembers. Responses beyond the limit count as delivered.
+	maxLateAnswers = 1024
+)
+
+// answerBegins handles the first DATA frame of a response. If the peer has already sent FIN, it keeps the stream's
+// OnUndelivered callback for lateAnswerTTL. The caller holds t.mu.
+func (t *Tunnel) answerBegins(s *Stream) {
+	r, id, f := &t.streams, s.id, s.undelivered
+	s.undelivered = nil
+	if !s.state.GotFin || len(r.lateAnswers) >= maxLateAnswers {
+		return
+	}
+	if r.lateAnswers == nil {
+		r.lateAnswers = map[uint32]func(){}
+	}
+	r.lateAnswers[id] = f
+	time.AfterFunc(lateAnswerTTL, func() { t.takeLateAnswer(id) })
+}
+
+// takeLateAnswer removes and returns the OnUndelivered callback kept for a stream, or nil if there is none.
+func (t *Tunnel) takeLateAnswer(id uint32) func() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f := t.streams.lateAnswers[id]
+	delete(t.streams.lateAnswers, id)
+	return f
+}
+
+func (t *Tunnel) onUndelivered(h Header) {
+	if f := t.takeLateAnswer(h.Stream); f != nil {
+		f()
+	}
+}
+
+// decodeCaller reads names that Kubernetes would refuse as an unknown caller: they end up in headers and logs.
+func decodeCaller(d *decoder) access.Caller {
+	if c := (access.Caller{Namespace: d.text(), ServiceAccount: d.text()}); c.Valid() {
+		return c
+	}
+	return access.Caller{}
+}
+
+func (t *Tunnel) onCaller(h Header, payload []byte) error {
+	d := decoder{rest: payload}
+	c := decodeCaller(&d)
+	if d.bad {
+		return fmt.Errorf("CALLER: %w", ErrBadFrame)
+	}
+	t.mu.Lock()
+	s, err := t.streams.find(h)
+	if s != nil && !s.incoming {
+		err = outOfTurn(h)
+	}
+	if s == nil || err != nil {
+		t.mu.Unlock()
+		return err
+	}
+	s.caller = c
+	changed := s.onCaller
+	t.mu.Unlock()
+	if changed != nil {
+		changed(s)
+	}
+	return nil
+}
+
+const (
+	// creditLen is the payload of CREDIT and RELEASE: a number of bytes, big-endian.
+	creditLen = 4
+	// maxCredit is far more than any window. A peer that grants more has lost count.
+	maxCredit = 1 << 30
+	// maxUnsentLocal is how much of a stream's bulk waits in the kernel for a local end that does not
+	// read. Without it the kernel would take megabytes, and the stream's window would grow for them.
+	maxUnsentLocal = 256 << 10
+)
+
+// onCredit takes CREDIT, BLOCKED or RELEASE.
+func (t *Tunnel) onCredit(h Header, payload []byte) error {
+	var n int64
+	if h.Type != TypeBlocked {
+		d := decoder{rest: payload}
+		if n = int64(d.uint32()); d.bad {
+			return fmt.Errorf("frame type %d: %w", h.Type, ErrBadFrame)
+		}
+		if h.Stream == 0 {
+			return t.onReserve(h.Type, n)
+		}
+	}
+	t.mu.Lock()
+	s, err := t.streams.find(h)
+	t.mu.Unlock()
+	if s == nil {
+		return err
+	}
+	s.mu.Lock()
+	switch h.Type {
+	case TypeCredit:
+		if s.credit.Add(n) > maxCredit {
+			err = fmt.Errorf("%w: more than %d bytes of credit", errProtocol, maxCredit)
+		}
+		s.complained = false
+		s.changed.Broadcast()
+	case TypeRelease:
+		err = s.window.Release(n)
+	default:
+		if s.socket != nil && !s.bulk {
+			s.bulk = true
+			tcpinfo.LimitUnsent(s.socket, maxUnsentLocal)
+		}
+		s.grant(s.window.Blocked())
+		return nil
+	}
+	s.mu.Unlock()
+	return err
+}
+
+// ErrDenied means that access rules have refused a stream, or have ended it. It is not an ErrReset,
+// because the service has not failed.
+var ErrDenied = errors.New("an access policy does not allow this caller")
+
+// WatchCaller returns Caller, and has changed called whenever the peer states another one. changed runs
+// on the tunnel's reader, and must not block.
+func (in *Incoming) WatchCaller(changed func(*Stream)) access.Caller {
+	in.t.mu.Lock()
+	defer in.t.mu.Unlock()
+	in.onCaller = changed
+	return in.caller
+}
+
+// OnUndelivered registers f to be called if the response starts after the peer's FIN, and the peer reports that its client
+// had disconnected. f runs at most once, on the tunnel's reader goroutine, and must not block.
+func (in *Incoming) OnUndelivered(f func()) {
+	in.t.mu.Lock()
+	defer in.t.mu.Unlock()
+	in.undelivered = f
 }

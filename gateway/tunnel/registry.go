@@ -84,28 +84,3 @@ func (r *registry) admit(id uint32) error {
 	}
 	return r.ids.Admit(id)
 }
-
-// refusal says why the tunnel takes no stream of ours now; nil is that it does. The caller holds the lock.
-func (t *Tunnel) refusal() error {
-	switch r := &t.streams; {
-	case t.err != nil:
-		return t.err
-	case t.leave.draining:
-		return errDraining
-	case t.leave.retired, t.leave.peerRetired, t.leave.fate != nil, r.ids.Exhausted(), t.parked():
-		return errBusy
-	case r.own >= MaxStreams, len(r.byID) > 0 && !t.shared.Load():
-		return errBusy
-	}
-	return nil
-}
-
-// abortFinishing ends the peer's streams that have outlived the tunnel.
-func (t *Tunnel) abortFinishing() {
-	t.mu.Lock()
-	all := slices.Collect(maps.Keys(t.streams.finishing))
-	t.mu.Unlock()
-	for _, s := range all {
-		s.end(ErrAborted)
-	}
-}

@@ -75,13 +75,6 @@ func (o *Open) decodeRequest(d *decoder) {
 	d.bad = d.bad || version != 1 && version != 2
 }
 
-// Complete says whether the stream ends with the acceptor's FIN alone; see HTTPRequest.Complete.
-func (s *Stream) Complete() bool { return s.complete }
-
-// alone says whether a stream writes its frames itself. A request leaves that to the tunnel's goroutine in any
-// case: its frames follow each other at once, and then take one write. The caller holds the tunnel's lock.
-func (s *Stream) alone() bool { return !s.request && len(s.t.streams.byID) == 1 }
-
 const (
 	// A request joins a batch if the one before it has come within batchGap.
 	batchGap = 2 * time.Millisecond
@@ -132,10 +125,4 @@ func (b *batch) begin(o Open, t *Tunnel, clock func() time.Duration) {
 		b.last.Store(int64(clock()))
 		b.on.Store(&batchTunnel{t, t.traffic.Load()})
 	}
-}
-
-func (t *Tunnel) streamCount() int {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return len(t.streams.byID)
 }

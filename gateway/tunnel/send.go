@@ -2,9 +2,15 @@ package tunnel
 
 import (
 	"cmp"
+	"encoding/binary"
 	"errors"
+	"math"
 	"time"
 
+	"golang.org/x/time/rate"
+
+	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
@@ -187,5 +193,146 @@ func (s *Stream) Reset(cause error) {
 		if empty {
 			t.emptied()
 		}
+	}
+}
+
+// appendCredit appends a CREDIT frame, unless n is 0.
+func appendCredit(b []byte, id uint32, n int64) []byte { return appendCount(b, TypeCredit, id, n) }
+
+func appendCount(b []byte, t Type, id uint32, n int64) []byte {
+	if n == 0 {
+		return b
+	}
+	var payload [creditLen]byte
+	binary.BigEndian.PutUint32(payload[:], uint32(n)) //nolint:gosec // at most maxCredit
+	return AppendFrame(b, t, id, payload[:])
+}
+
+// openWindow gives a new stream its first credit. The caller is the only one who knows the stream.
+func (s *Stream) openWindow() {
+	s.window.Open(s.t.cfg.Budget)
+	s.inbox.Budget = s.t.cfg.Budget
+}
+
+// grant gives the peer credit. The caller holds the stream's lock, which it gives up.
+func (s *Stream) grant(n int64) {
+	s.mu.Unlock()
+	if n > 0 {
+		var room [HeaderLen + creditLen]byte
+		s.t.queue(appendCredit(room[:0], s.id, n))
+	}
+}
+
+// takeCredit waits until the stream may send, and takes credit for up to n bytes. With n = 0 it only waits.
+func (s *Stream) takeCredit(n int) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for s.credit.Load() <= 0 && !s.ended {
+		if s.complained {
+			s.changed.Wait()
+			continue
+		}
+		s.complained = true
+		s.mu.Unlock()
+		s.t.queue(AppendFrame(nil, TypeBlocked, s.id, nil))
+		s.mu.Lock()
+	}
+	if s.ended {
+		return 0, s.failure()
+	}
+	n = int(min(int64(n), s.credit.Load()))
+	s.credit.Add(-int64(n))
+	return n, nil
+}
+
+// releaseSurplus gives back the credit that the stream has had no use for since the last call.
+func (s *Stream) releaseSurplus() {
+	s.mu.Lock()
+	sent := s.sent.Load()
+	surplus := int64(0)
+	if s.swept && !s.ended { // a new stream has not had the time to use any
+		surplus = mux.Surplus(s.credit.Load(), sent-s.sentAtSweep)
+	}
+	s.swept, s.sentAtSweep = true, sent
+	if surplus == 0 {
+		s.mu.Unlock()
+		return
+	}
+	s.credit.Add(-surplus)
+	backlog := s.t.out.Queue(appendCount(nil, TypeRelease, s.id, surplus)) // before any DATA on the credit that is left
+	s.mu.Unlock()
+	s.t.flushSoon(backlog)
+}
+
+// paceSteps is in how many pieces a second's bytes of a paced stream are sent at least.
+const paceSteps = 50
+
+// SetPace bounds what the stream sends, in bytes per second. math.MaxInt64 is no bound.
+func (s *Stream) SetPace(bytesPerSecond int64) {
+	if bytesPerSecond == math.MaxInt64 {
+		s.pace.Store(nil)
+		return
+	}
+	bytesPerSecond = max(bytesPerSecond, 1)
+	s.pace.Store(rate.NewLimiter(rate.Limit(bytesPerSecond), int(min(max(bytesPerSecond/paceSteps, 1), 4*MaxData))))
+}
+
+// awaitPace waits until up to n bytes may be sent, and returns how many.
+func (s *Stream) awaitPace(n int) int {
+	limiter := s.pace.Load()
+	if limiter == nil {
+		return n
+	}
+	n = min(n, limiter.Burst())
+	if wait := limiter.ReserveN(time.Now(), n).Delay(); wait > 0 {
+		timer := time.NewTimer(wait)
+		defer timer.Stop()
+		select {
+		case <-timer.C:
+		case <-s.done:
+		}
+	}
+	return n
+}
+
+// While the gateway is short of CPU, a stream that has moved many bytes waits before it sends more, or passes on more
+// of its inbox. To its peer it is then a slow reader: the tunnel's reader never waits, and the window shrinks.
+
+// pacer is nil unless the tunnel's CPU slows transfers down.
+func (s *Stream) pacer() bulk.Pacer {
+	p, _ := s.t.cfg.CPU.(bulk.Pacer)
+	return p
+}
+
+func (s *Stream) flow() bulk.Flow { return bulk.Flow{Port: s.port, Inbound: s.incoming} }
+
+// awaitInboxTurn returns when more of the inbox may be passed on. The caller holds the lock, which it gives up meanwhile.
+// The bytes before a reset do not wait again, and their resetGrace begins only when this wait is over.
+func (s *Stream) awaitInboxTurn() {
+	if s.inbox.Len() == 0 || s.doom != nil || s.in.Ready(s.pacer(), s.flow()) {
+		return
+	}
+	s.paced = true
+	s.mu.Unlock()
+	s.in.Wait(s.pacer(), s.flow())
+	s.mu.Lock()
+	if s.paced = false; s.doom != nil {
+		s.beginResetGrace()
+	}
+}
+
+// expectedSoon is the size of the message from the peer for which credit is granted ahead. It is 0 while the port's
+// transfers wait: the tunnel's reader would take such messages in at full speed.
+func (s *Stream) expectedSoon() int64 {
+	if p := s.pacer(); p != nil && s.expected > bulk.PieceSize && !p.TryMove(s.flow(), 0) {
+		return 0
+	}
+	return s.expected
+}
+
+// returnClaim gives our budget back what claim has borrowed: the peer has answered, or the stream has ended.
+func (s *Stream) returnClaim() {
+	if n := s.claimed.Swap(0); n > 0 {
+		s.t.cfg.Budget.Return(n)
 	}
 }

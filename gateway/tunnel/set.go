@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
@@ -306,4 +307,69 @@ func (s *Set) Views() []View {
 		views[i] = p.View()
 	}
 	return views
+}
+
+// Finish retires all paths, and is Finish for their tunnels.
+func (s *Set) Finish(ctx context.Context) {
+	for _, p := range s.list() {
+		p.pool.Retire()
+	}
+	Finish(ctx, s.tunnels())
+}
+
+// Renew retires tunnels of ours that are worn, so that no stream begins on one that has to end soon.
+// Called again and again, it replaces all of them little by little.
+func (s *Set) Renew(worn func(*Tunnel) bool) {
+	for _, p := range s.list() {
+		p.renew(worn)
+	}
+}
+
+// Relayed shows the paths to a cluster that lead through a relay: none while we can use tunnels that it has dialled.
+func (s *Set) Relayed(c federation.ClusterName) (views []View) {
+	paths := s.list()
+	i, _ := slices.BinarySearchFunc(paths, c, func(p *Path, c federation.ClusterName) int { return cmp.Compare(p.key.Cluster, c) })
+	for ; i < len(paths) && paths[i].key.Cluster == c; i++ {
+		if paths[i].key.Via != "" {
+			views = append(views, paths[i].View())
+		} else if paths[i].worksByPeer() {
+			return nil
+		}
+	}
+	return views
+}
+
+// compare has all paths probed fast that are not Cold.
+func (s *Set) compare() {
+	now, next := s.deps.Now(), s.nextCompare.Load()
+	if int64(now) < next || !s.nextCompare.CompareAndSwap(next, int64(now+time.Second)) {
+		return
+	}
+	for _, p := range s.list() {
+		p.probeFast()
+	}
+}
+
+// shrinkEvery bounds how often all paths are gone through for those who are refused.
+const shrinkEvery = 100 * time.Millisecond
+
+// Shrink closes the idle tunnels that demand has left behind, for a process that is short of descriptors
+// or memory: by themselves they go within minutes, and keep clients out meanwhile. The warm ones
+// of paths that are wanted stay, and as many as a peer may need that has no other way to us.
+func (s *Set) Shrink() {
+	now, next := s.deps.Now(), s.nextShrink.Load()
+	if int64(now) < next || !s.nextShrink.CompareAndSwap(next, int64(now+shrinkEvery)) {
+		return
+	}
+	for _, p := range s.list() {
+		p.shrink()
+	}
+}
+
+// Lag is how much of a path's round trip may be due to the two gateways; 0 if there is no such path.
+func (s *Set) Lag(k Key) time.Duration {
+	if p := s.Path(k); p != nil {
+		return p.probeLag()
+	}
+	return 0
 }

@@ -2,8 +2,10 @@ package tunnel
 
 import (
 	"errors"
+	"sync/atomic"
 	"time"
 
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/prober"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
@@ -122,3 +124,110 @@ func (l heardReader) Read(p []byte) (int, error) {
 	}
 	return n, err
 }
+
+// MaxSilenceTimeout bounds Open.SilenceTimeout; a peer that asks for more gets this.
+const MaxSilenceTimeout = 10 * time.Minute
+
+// giveUp ends a tunnel that has been found silent. Streams with a SilenceTimeout stay for that long, as
+// they would on a plain TCP connection, and go on if the peer is heard again. No new stream joins them.
+func (t *Tunnel) giveUp(cause error) {
+	since := max(t.now(), 1)
+	if t.givenUp() { // it is being waited for already
+		return
+	}
+	t.silentSince.Store(int64(since))
+	t.endOverdue(since, cause)
+}
+
+// givenUp says whether the tunnel has been found silent, and nothing has come since.
+func (t *Tunnel) givenUp() bool { return t.silentSince.Load() > t.heard.Load() }
+
+// endOverdue ends the streams whose time is over, and the tunnel with the last one unless it is parked.
+func (t *Tunnel) endOverdue(since time.Duration, cause error) {
+	silence, streams := t.now()-since, t.Streams()
+	var overdue []*Stream
+	next := MaxSilenceTimeout
+	for _, s := range streams {
+		if left := s.silenceTimeout - silence; left <= 0 || s.mobility.Load() != fixed {
+			overdue = append(overdue, s)
+		} else {
+			next = min(next, left)
+		}
+	}
+	switch parked := time.Duration(t.parkedUntil.Load()) - t.now(); {
+	case parked > 0:
+		next = min(next, parked)
+	case len(overdue) == len(streams):
+		t.Close(cause)
+		return
+	default:
+		t.retire(cause)
+	}
+	for _, s := range overdue {
+		s.Reset(cause)
+	}
+	time.AfterFunc(next, func() {
+		if t.heard.Load() < int64(since) && t.Err() == nil {
+			t.endOverdue(since, cause)
+		}
+	})
+}
+
+const (
+	// Large frames are a bulk transfer if bulkBytes of them pass within a second. Its queue is gone after bulkLasts.
+	bulkBytes, bulkLasts = 256 << 10, 2 * time.Second
+	// compareFor is how long paths are probed fast after one of them was last in doubt.
+	compareFor = 5 * time.Second
+)
+
+// noteData counts a frame with n bytes of either direction.
+func (t *Tunnel) noteData(n int) {
+	t.traffic.Add(int64(n))
+	if n <= smallFrame {
+		return
+	}
+	if m := t.bulk.Load(); m != nil && m.bytes.Add(int64(n))%bulkBytes < int64(n) {
+		if now := int64(t.now()); now-m.marked.Swap(now) < int64(time.Second) {
+			m.until.Store(now + int64(bulkLasts))
+		}
+	}
+}
+
+const (
+	// A tunnel is lossy once lossyAfter of its segments, and one in lossyOneIn, have been sent again.
+	lossyAfter, lossyOneIn = 3, 1000
+	// lossCheckEvery is after how many large frames the kernel is asked again.
+	lossCheckEvery = 4
+	// lossyWarm is how many idle tunnels a lossy path keeps if it has no LossyCongestion.
+	lossyWarm = 32
+)
+
+// sharesBulk notes a large frame on a tunnel with several streams. They have one congestion window, which cubic
+// keeps small on a lossy link; so such a tunnel changes to a control that ignores random loss.
+func (t *Tunnel) sharesBulk() {
+	c := &t.congestion
+	if t.cfg.LossyCongestion == "" || c.changed.Load() || c.frames.Add(1)%lossCheckEvery != 0 {
+		return
+	}
+	if n, _ := tcpinfo.Count(t.conn); n.Resent >= lossyAfter && n.Resent >= n.Sent/lossyOneIn && !c.changed.Swap(true) {
+		tcpinfo.SetCongestion(t.conn, t.cfg.LossyCongestion)
+	}
+}
+
+// congestion is how far a tunnel has come towards Config.LossyCongestion.
+type congestion struct {
+	frames  atomic.Uint32
+	changed atomic.Bool
+}
+
+// CheckCongestion returns why this node does not let a tunnel change to a congestion control, or nil.
+func CheckCongestion(name string) error { return tcpinfo.CheckCongestion(name) }
+
+// Quality is how a path carries.
+type Quality = prober.Quality
+
+// LastLate is a path's latest late probe.
+type LastLate = prober.LastLate
+
+// bulkMeter notices bulk transfers to and from one cluster. Times are on our clock; 0 is never.
+type bulkMeter struct{ bytes, marked, until atomic.Int64 }

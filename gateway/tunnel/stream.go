@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -18,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
 // NackError is the peer's refusal of a stream, which may always be tried elsewhere.
@@ -60,7 +63,7 @@ type Stream struct {
 	mobility       atomic.Uint32
 	sessionPod     uint32 // set before opened is closed
 
-	// Guarded by the tunnel's lock; see caller.go.
+	// Guarded by the tunnel's lock.
 	caller   access.Caller
 	onCaller func(*Stream)
 
@@ -74,7 +77,7 @@ type Stream struct {
 	err    error         // set before done is closed
 
 	received, sent atomic.Int64
-	in, out        bulk.Transfer // see pace.go
+	in, out        bulk.Transfer // see send.go
 	meter          Meter         // nil unless the opener counts them
 	credit         atomic.Int64  // bytes that we may send; changed under mu
 	pace           atomic.Pointer[rate.Limiter]
@@ -103,7 +106,7 @@ type inbound struct {
 	read       bool         // a Conn reads the inbox instead
 	unwanted   bool         // that Conn has been closed
 	delivering bool         // a goroutine writes to local
-	paced      bool         // the inbox waits for its turn; see pace.go
+	paced      bool         // the inbox waits for its turn; see send.go
 	bulk       bool         // the peer has run out of credit once
 	gotFin     bool
 	finPassed  bool  // the local end has got all bytes, and their end
@@ -112,7 +115,7 @@ type inbound struct {
 	notify     func(error) // see Conn.Notify
 }
 
-// outbound is a stream's direction to the peer; see send.go and credit.go.
+// outbound is a stream's direction to the peer; see send.go.
 type outbound struct {
 	finSent     bool
 	complained  bool // BLOCKED has been sent since the last CREDIT
@@ -307,4 +310,190 @@ func (s *Stream) forward(from *source) error {
 		return fmt.Errorf("reading the local end: %w", from.err)
 	}
 	return from.err
+}
+
+// Conn gives the stream to the caller, instead of Relay. With early data it may be
+// written to before the peer has accepted.
+func (s *Stream) Conn() (*Conn, error) {
+	s.mu.Lock()
+	if s.ended {
+		s.mu.Unlock()
+		return nil, s.failure()
+	}
+	s.read = true
+	s.deliver()
+	return &s.conn, nil
+}
+
+// SyscallConn implements syscall.Conn: the socket under the stream's tunnel, for its
+// options, which hold for all streams on it. It must not be read or written.
+func (s *Stream) SyscallConn() (syscall.RawConn, error) {
+	c, ok := tcpinfo.Below(s.t.conn).(syscall.Conn)
+	if !ok {
+		return nil, errors.ErrUnsupported
+	}
+	return c.SyscallConn()
+}
+
+// leadsNowhere says whether the stream's near end has died without a word.
+func (s *Stream) leadsNowhere() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	local, ok := s.local.(net.Conn)
+	if !ok {
+		return false
+	}
+	w, now := &s.watched, s.t.now()
+	if n := s.received.Load(); n != w.received || s.delivering {
+		w.received, w.moved = n, now
+	}
+	// Thousands are idle: nothing of theirs waits for an acknowledgement, and a look is a system call.
+	if w.acks.missed == 0 && now-w.moved > deadAfter {
+		return false
+	}
+	return w.acks.Dead(local, now)
+}
+
+// Leaving says whether the peer gateway or its relay is going: the stream's tunnel takes no other one, and this
+// one lasts until the end of its drain at most. One that has lent the tunnel says no DRAIN on it: it
+// leaves the table.
+func (s *Stream) Leaving() bool {
+	if !s.t.cfg.Dialer && s.path != nil && s.path.isRetired() {
+		return true
+	}
+	if below, relayed := tcpinfo.Below(s.t.conn).(*Conn); relayed && below.s.Leaving() {
+		return true
+	}
+	s.t.mu.Lock()
+	defer s.t.mu.Unlock()
+	return s.t.leave.draining
+}
+
+// SessionPod is the pod that the peer has named with its acceptance, which must have come; 0 is none.
+func (s *Stream) SessionPod() uint32 { return s.sessionPod }
+
+// Complete says whether the stream ends with the acceptor's FIN alone; see HTTPRequest.Complete.
+func (s *Stream) Complete() bool { return s.complete }
+
+// alone says whether a stream writes its frames itself. A request leaves that to the tunnel's goroutine in any
+// case: its frames follow each other at once, and then take one write. The caller holds the tunnel's lock.
+func (s *Stream) alone() bool { return !s.request && len(s.t.streams.byID) == 1 }
+
+func (s *Stream) countSent(n int) {
+	s.out.Add(n)
+	if s.sent.Add(int64(n)); s.meter != nil {
+		s.meter.Sent(n)
+	}
+}
+
+func (s *Stream) countReceived(n int) {
+	s.in.Add(n)
+	if s.received.Add(int64(n)); s.meter != nil {
+		s.meter.Received(n)
+	}
+}
+
+// PeerDeadline returns the earliest time at which the peer gateway or a relay will cut the stream, or zero if neither has announced one.
+func (s *Stream) PeerDeadline() time.Time {
+	s.t.mu.Lock()
+	deadline := s.t.leave.deadline
+	s.t.mu.Unlock()
+	if below, relayed := tcpinfo.Below(s.t.conn).(*Conn); relayed {
+		if relays := below.s.PeerDeadline(); deadline.IsZero() || !relays.IsZero() && relays.Before(deadline) {
+			return relays
+		}
+	}
+	return deadline
+}
+
+// Budget is how long the peer was told that the answer to our OPEN is waited for.
+func (s *Stream) Budget() time.Duration { return s.budget }
+
+// decided notes that nobody waits for the answer to OPEN any more.
+func (s *Stream) decided() {
+	if s.path != nil && !s.answered.Swap(true) {
+		s.path.answers.opening.Add(-1)
+	}
+}
+
+// Ask sends a PING behind a stream's OPEN, whose answer Arrived looks for.
+func (s *Stream) Ask() {
+	s.asked.Store(int64(max(s.t.now().Truncate(time.Microsecond), time.Microsecond))) // as on the wire
+	s.t.Ping()
+}
+
+// Arrived says whether the peer gateway is known to have read the stream's OPEN: it has
+// answered Ask, on the same connection. Beats on others do not prove that.
+func (s *Stream) Arrived() bool {
+	asked := s.asked.Load()
+	return asked != 0 && s.t.echoed.Load() >= asked
+}
+
+// Cut is why the stream has been cut off, nil while it and its tunnel live. A stream that the peer has
+// reset has ErrReset; after anything else the peer's service may know nothing of the end.
+func (s *Stream) Cut() error {
+	s.mu.Lock()
+	cause := cmp.Or(s.err, s.doom)
+	s.mu.Unlock()
+	if _, refused := errors.AsType[*NackError](cause); cause == nil || refused {
+		return s.t.Err()
+	}
+	return cause
+}
+
+func appendCaller(b []byte, c access.Caller) []byte {
+	return appendText(appendText(b, c.Namespace), c.ServiceAccount)
+}
+
+// PeerCluster is the cluster that the certificate at the other end names.
+func (s *Stream) PeerCluster() federation.ClusterName { return s.t.cfg.Peer }
+
+// Caller is the client's identity, as the stream's opener has last stated it.
+func (s *Stream) Caller() access.Caller {
+	s.t.mu.Lock()
+	defer s.t.mu.Unlock()
+	return s.caller
+}
+
+// SetCaller tells the peer that the caller of a stream of ours has changed. A peer on a tunnel that is
+// not shared is not told: it knows no callers.
+func (s *Stream) SetCaller(c access.Caller) {
+	t := s.t
+	t.mu.Lock()
+	if s.caller == c || !t.shared.Load() || !t.streams.holds(s) {
+		t.mu.Unlock()
+		return
+	}
+	s.caller = c
+	backlog := t.out.Queue(AppendFrame(nil, TypeCaller, s.id, appendCaller(nil, c)))
+	t.mu.Unlock()
+	t.flushSoon(backlog)
+}
+
+// Stay says that the stream's client can no longer go elsewhere. It returns false if the stream has just
+// been ended for that, or is about to be.
+func (s *Stream) Stay() bool {
+	s.mobility.CompareAndSwap(movable, fixed)
+	return s.mobility.Load() == fixed
+}
+
+// move ends a stream that is still movable.
+func (s *Stream) move(cause error) {
+	if s.mobility.CompareAndSwap(movable, moved) {
+		s.Reset(cause)
+	}
+}
+
+// ReportUndelivered tells the peer gateway that the client had disconnected before the response began. Call it on a stream
+// that this side opened, even after the stream has ended. It does nothing unless the tunnel is shared.
+func (s *Stream) ReportUndelivered() {
+	if t := s.t; t.shared.Load() && t.Err() == nil {
+		t.flushSoon(t.out.Queue(AppendFrame(nil, TypeUndelivered, s.id, nil)))
+	}
+}
+
+// Meter counts the payload bytes of streams. No method blocks.
+type Meter interface {
+	Sent(bytes int)
+	Received(bytes int)
 }

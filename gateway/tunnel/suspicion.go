@@ -1,11 +1,14 @@
 package tunnel
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 )
 
@@ -129,26 +132,12 @@ type Movable interface {
 	Elsewhere() bool
 }
 
-// Stay says that the stream's client can no longer go elsewhere. It returns false if the stream has just
-// been ended for that, or is about to be.
-func (s *Stream) Stay() bool {
-	s.mobility.CompareAndSwap(movable, fixed)
-	return s.mobility.Load() == fixed
-}
-
 // The values of Stream.mobility.
 const (
 	fixed uint32 = iota
 	movable
 	moved
 )
-
-// move ends a stream that is still movable.
-func (s *Stream) move(cause error) {
-	if s.mobility.CompareAndSwap(movable, moved) {
-		s.Reset(cause)
-	}
-}
 
 // moveStreams moves those of a suspect path, and looks again after pause. The paths to a region become suspect
 // together, so a client that has left one may have chosen this one, and open its stream a moment too late.
@@ -173,4 +162,73 @@ func (p *Path) moveStreams(pause time.Duration) {
 func SilentDial(err error) bool {
 	timeout, ok := errors.AsType[*dialer.TimeoutError](err)
 	return ok && timeout.Silent
+}
+
+func (p *Path) carriesBulk() bool { return int64(p.deps.Now()) < p.bulk.until.Load() }
+
+// inDoubt has the path probed fast, and its alternatives too if traffic goes here: slow heartbeats could
+// not show in time whether they are better.
+func (p *Path) inDoubt() {
+	if p.probeFast(); p.heat() == Hot && p.set != nil {
+		p.set.compare()
+	}
+}
+
+func (p *Path) probeFast() {
+	was := p.pace()
+	if p.usage.comparedUntil.Store(int64(p.deps.Now() + compareFor)); p.pace() != was {
+		p.prober.Hasten()
+	}
+}
+
+func (p *Path) compared() bool { return int64(p.deps.Now()) < p.usage.comparedUntil.Load() }
+
+func (p *Path) degraded(evidence federation.Degradation) {
+	if p.deps.OnDegraded != nil {
+		p.deps.OnDegraded(p.key, evidence)
+	}
+}
+
+// sweep probes the path's tunnels, and tells the prober how many of those in use have stalled.
+func (p *Path) sweep(ctx context.Context) {
+	all := p.dialled.appendTo(nil)
+	used := slices.DeleteFunc(slices.Clone(all), func(t *Tunnel) bool {
+		return t.cfg.Purpose != ForData || t.givenUp() || t.traffic.Load() == 0 && !(*pooled)(t).Busy()
+	})
+	Sweep(ctx, all, p.cfg.Keepalive, p.prober.Timeout())
+	stalled := 0
+	for _, t := range used {
+		if t.givenUp() {
+			stalled++
+		}
+	}
+	p.prober.Progress(len(used), stalled, p.cfg.Keepalive)
+}
+
+// warmAt is how many idle tunnels a wanted path keeps at a rate of loss. Streams never move: where a tunnel cannot
+// change its congestion control, those that start together must find one each.
+func (p *Path) warmAt(loss float64) int {
+	needed := loss*lossyOneIn >= 1 && p.cfg.LossyCongestion == "" && p.heat() == Hot && p.active()
+	if !needed || p.usage.crowded.Load() || p.lately(&p.usage.shrunk) || p.key.Via != "" {
+		return p.cfg.Warm
+	}
+	return max(p.cfg.Warm, min(lossyWarm, p.cfg.MaxIdle))
+}
+
+// PeerLag is how late the peer gateway says that it is; 0 if it keeps up.
+func (p *Path) PeerLag() time.Duration {
+	lag := time.Duration(p.peerLag.lag.Load())
+	if lag == 0 || p.deps.Now()-time.Duration(p.peerLag.at.Load()) > peerLagLasts {
+		return 0
+	}
+	return lag
+}
+
+// probeLag is how much of a PING's round trip may be due to the two gateways.
+func (p *Path) probeLag() time.Duration {
+	lag := min(p.PeerLag(), maxPeerStall)
+	if p.deps.CPU != nil {
+		lag += p.deps.CPU.Lag()
+	}
+	return lag
 }

@@ -301,3 +301,155 @@ func (t *Tunnel) awaitHello(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 }
+
+// confirmLateness corrects the lateness of an OPEN on a tunnel that was slow to start. If this process hung then, HELLO
+// has waited as long as OPEN, which therefore looks punctual. A PONG gives a fresh sample. Without one the stream expires.
+func (t *Tunnel) confirmLateness(in *Incoming) {
+	if t.floor.doubt <= in.Request.Budget || t.lastPong.Load() != 0 && t.LastPong() < in.received {
+		return
+	}
+	t.Ping()
+	select {
+	case <-t.ponged:
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		in.Lateness = t.floor.late(in.received, in.Request.Sent)
+		return
+	case <-in.done:
+	case <-time.After(in.Request.Budget):
+	}
+	in.Lateness = t.floor.doubt
+}
+
+// ForHeartbeats reports whether either end has dialled the tunnel for heartbeats.
+func (t *Tunnel) ForHeartbeats() bool {
+	if t.cfg.Dialer {
+		return t.cfg.Purpose == ForBeats
+	}
+	h, _ := t.Peer()
+	return h.Purpose == ForBeats
+}
+
+// Via is the cluster that relays the tunnel; empty is none.
+func (t *Tunnel) Via() federation.ClusterName { return t.cfg.Via }
+
+// CarrierEnds says whether the tunnel lies on another one that waits for its streams to end: the relay's gateway is
+// going, or that tunnel's certificates or keys are due for renewal.
+func (t *Tunnel) CarrierEnds() bool {
+	below, relayed := tcpinfo.Below(t.conn).(*Conn)
+	if !relayed {
+		return false
+	}
+	carrier := below.s.t
+	carrier.mu.Lock()
+	retired := carrier.leave.retired || carrier.leave.peerRetired
+	carrier.mu.Unlock()
+	return retired || below.s.Leaving()
+}
+
+// A link that has become much slower looks like a dead one at first, and new connections over it take several of its
+// round trips. So a silent tunnel is kept for a while, and used again if it answers.
+
+// park keeps new streams off a silent tunnel until its next PONG, and postpones its end. It returns false for a tunnel
+// that cannot be kept.
+func (t *Tunnel) park() bool {
+	if t.cfg.KeepSilent == 0 || !t.Shared() {
+		return false
+	}
+	if t.parkedUntil.CompareAndSwap(0, int64(t.now()+t.cfg.KeepSilent)) {
+		t.Ping()
+	}
+	return true
+}
+
+func (t *Tunnel) parked() bool { return t.parkedUntil.Load() != 0 }
+
+// retire ends the tunnel without harm to any stream. If it is not shared and carries one, the caller
+// tries again later.
+func (t *Tunnel) retire(cause error) {
+	t.mu.Lock()
+	switch {
+	case t.shared.Load():
+		announced := t.leave.announced
+		t.leave.retired, t.leave.announced = true, true
+		t.mu.Unlock()
+		if !announced {
+			t.queue(AppendFrame(nil, TypeGoAway, 0, nil))
+		}
+	case len(t.streams.byID) == 0:
+		t.shut(cause)
+	default:
+		t.leave.retired = t.cfg.Dialer // whose pool then ends it; an acceptor would race with the next OPEN
+		t.mu.Unlock()
+	}
+}
+
+func (t *Tunnel) onGoAway() {
+	t.mu.Lock()
+	t.leave.peerRetired = true
+	t.mu.Unlock()
+	t.closeIfDismissed()
+}
+
+// closeIfDismissed closes the sending side of a tunnel that is empty after the peer's GOAWAY.
+func (t *Tunnel) closeIfDismissed() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.leave.peerRetired || t.leave.closing || len(t.streams.byID) > 0 || t.err != nil {
+		return
+	}
+	t.leave.closing = true
+	t.work.Go(func() { // under the lock: the tunnel's end comes before or after, so Run waits for it
+		err := t.out.Finish(ErrClosed)
+		if socket, ok := tcpinfo.Below(t.conn).(interface{ CloseWrite() error }); !ok || err != nil || socket.CloseWrite() != nil {
+			t.Close(ErrClosed)
+		}
+	})
+}
+
+// emptied is told that the last stream has left.
+func (t *Tunnel) emptied() {
+	t.closeIfDismissed()
+	if t.hooks.OnIdle != nil {
+		t.hooks.OnIdle(t)
+	}
+}
+
+// refusal says why the tunnel takes no stream of ours now; nil is that it does. The caller holds the lock.
+func (t *Tunnel) refusal() error {
+	switch r := &t.streams; {
+	case t.err != nil:
+		return t.err
+	case t.leave.draining:
+		return errDraining
+	case t.leave.retired, t.leave.peerRetired, t.leave.fate != nil, r.ids.Exhausted(), t.parked():
+		return errBusy
+	case r.own >= MaxStreams, len(r.byID) > 0 && !t.shared.Load():
+		return errBusy
+	}
+	return nil
+}
+
+// abortFinishing ends the peer's streams that have outlived the tunnel.
+func (t *Tunnel) abortFinishing() {
+	t.mu.Lock()
+	all := slices.Collect(maps.Keys(t.streams.finishing))
+	t.mu.Unlock()
+	for _, s := range all {
+		s.end(ErrAborted)
+	}
+}
+
+const (
+	// maxRelayedShared takes the place of maxShared on a relayed path, where each tunnel counts against the relay's limits.
+	maxRelayedShared = 4
+	// relayedDials is how many direct dials a relayed one may take as long as: both links may need one first.
+	relayedDials = 3
+)
+
+// Leaving says whether an error means that the peer gateway takes no more streams on the
+// tunnel that was tried. Another process may have its address already: a fresh tunnel tells.
+func Leaving(err error) bool {
+	var nack *NackError
+	return errors.Is(err, errDraining) || errors.As(err, &nack) && nack.Reason == Draining
+}

@@ -11,7 +11,6 @@ import (
 	"golang.org/x/net/http2/hpack"
 
 	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/gateway/internal/contain"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )
@@ -30,46 +29,6 @@ func (h *Head) Field(at int) (name, value string, next int) {
 		}
 	}
 	return "", "", 0
-}
-
-// Filter applies the filters of a rule that a Matcher has returned, then those of its backend, which may be nil.
-// Tries send the changed request, and the final response is changed too, even if it is our own. port is the
-// service port that the client has called. Filter leaves mirrors to its caller, and comes before SetTraceParent
-// and the first try.
-//
-// It returns true if it has answered the request: with a redirect, or because the filters cannot be applied.
-func (r *Request) Filter(rule *httprule.Rule, backend *httprule.Backend, port uint16) (answered bool) {
-	filters := filtersOf(rule, backend)
-	r.filters = filters
-	var (
-		head     *Head
-		response Part
-		e        *Error
-	)
-	redirect := cmp.Or(filters[0].Redirect, filters[1].Redirect)
-	if contain.Do(contain.Route, func() {
-		if redirect != nil {
-			response, e = r.Head.redirect(&rule.Match, redirect, port)
-		} else {
-			head, e = r.Head.Filtered(rule, backend)
-		}
-	}) != nil {
-		r.filters, e = filterChain{}, Panicked()
-	}
-	if e != nil {
-		r.Fail(e)
-		return true
-	}
-	if redirect != nil {
-		r.Respond(response)
-		return true
-	}
-	if head != r.Head {
-		r.mu.Lock()
-		r.filtered, r.outgoing = head, head
-		r.mu.Unlock()
-	}
-	return false
 }
 
 // filterChain is a rule's filters and its backend's. Both are nil for a request that no rule has matched.

@@ -1,14 +1,23 @@
 package httpproxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/net/http2/hpack"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/gateway/internal/contain"
+	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 )
 
 // MaxReplay is how much of a request's body is kept for another try.
@@ -290,4 +299,211 @@ func (r *Request) serve(handle func(*Request)) {
 		r.Fail(e)
 	}
 	r.end(nil)
+}
+
+// Filter applies the filters of a rule that a Matcher has returned, then those of its backend, which may be nil.
+// Tries send the changed request, and the final response is changed too, even if it is our own. port is the
+// service port that the client has called. Filter leaves mirrors to its caller, and comes before SetTraceParent
+// and the first try.
+//
+// It returns true if it has answered the request: with a redirect, or because the filters cannot be applied.
+func (r *Request) Filter(rule *httprule.Rule, backend *httprule.Backend, port uint16) (answered bool) {
+	filters := filtersOf(rule, backend)
+	r.filters = filters
+	var (
+		head     *Head
+		response Part
+		e        *Error
+	)
+	redirect := cmp.Or(filters[0].Redirect, filters[1].Redirect)
+	if contain.Do(contain.Route, func() {
+		if redirect != nil {
+			response, e = r.Head.redirect(&rule.Match, redirect, port)
+		} else {
+			head, e = r.Head.Filtered(rule, backend)
+		}
+	}) != nil {
+		r.filters, e = filterChain{}, Panicked()
+	}
+	if e != nil {
+		r.Fail(e)
+		return true
+	}
+	if redirect != nil {
+		r.Respond(response)
+		return true
+	}
+	if head != r.Head {
+		r.mu.Lock()
+		r.filtered, r.outgoing = head, head
+		r.mu.Unlock()
+	}
+	return false
+}
+
+// Send begins a try, which ends with ctx at the latest. The request must be Replayable, and have no open
+// try. The caller calls Close.
+func (r *Request) Send(ctx context.Context, x Exchange, limits Limits) *Try {
+	t := &r.first
+	if t.r != nil { // others may still hold a try that has been closed
+		t = new(Try)
+	}
+	*t = Try{r: r, x: x, ctx: ctx, limits: limits, began: stopwatch.Start(), seen: observed{post: r.written.post}}
+	if ctx != r.ctx { // cancel sees to that one
+		t.unwatch = context.AfterFunc(ctx, x.Abort)
+	}
+	r.mu.Lock()
+	r.current = t
+	first, small := r.kept, r.small(MaxReplay)
+	first.Head = r.outgoing
+	r.mu.Unlock()
+	if ctx.Err() != nil {
+		x.Abort()
+	}
+	if small { // no transport makes that wait for long
+		t.upload(first)
+		return t
+	}
+	t.streamed = true
+	r.uploads.Add(1)
+	t.uploader.Go(func() {
+		defer r.uploads.Done()
+		t.upload(first)
+	})
+	return t
+}
+
+// MaxCopy bounds the body of a request that is copied.
+const MaxCopy = 1 << 20
+
+// Tee passes the body to collect as it is read, under the request's lock. It comes before the first try. Tee(nil) ends that.
+func (r *Request) Tee(collect func([]byte)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.tee = collect; collect != nil {
+		collect(r.kept.Data)
+	}
+}
+
+// Copyable says whether the whole request has been read, and whether its body exceeds MaxCopy.
+func (r *Request) Copyable() (whole, tooLarge bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.kept.End, max(r.received, r.length()) > MaxCopy
+}
+
+// Copy returns a request for ServeProbe that has the head after Filter, and the whole body that Tee has passed on.
+func (r *Request) Copy(body []byte) *Request {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	c := &probeClient{Part{Data: body, Trailer: r.kept.Trailer, End: true}}
+	first, _ := c.read() // it never fails
+	first.Head = cmp.Or(r.filtered, r.Head)
+	return newRequest(c, first, int64(len(body)))
+}
+
+// DeclareRead makes the request idempotent if it is among a service's reads, as its pod will get it. It follows Filter, and comes
+// before the first try.
+func (r *Request) DeclareRead(reads []federation.HTTPRead) bool {
+	h := cmp.Or(r.filtered, r.Head)
+	r.read = httprule.IsRead(reads, h.Method, h.Target, strings.HasPrefix(h.Get("content-type"), "application/grpc"))
+	return r.read
+}
+
+// IsRead says what DeclareRead has found.
+func (r *Request) IsRead() bool { return r.read }
+
+// IsWrite says whether the request may change something: its method is not safe, and it is no declared read.
+func (r *Request) IsWrite() bool { return !r.read && !r.Head.Safe() }
+
+// Movable says whether the request loses nothing if its stream ends now. Any goroutine may call it.
+func (r *Request) Movable() bool { return !r.hasTry() || r.Repeatable() }
+
+// RetryStatus is the status by which a response is retried. For a declared read, gRPC's Unavailable stands for 503, if it
+// comes before anything else.
+func (r *Request) RetryStatus(response *Head) int {
+	if r.read && response.Status == http.StatusOK && response.Get("grpc-status") == grpcUnavailable {
+		return http.StatusServiceUnavailable
+	}
+	return response.Status
+}
+
+// SetTraceParent makes the following tries carry that traceparent in place of the client's. Unless keepState
+// is set they carry no tracestate. Head stays as it is: an earlier try may still be writing it.
+func (r *Request) SetTraceParent(value string, keepState bool) {
+	drop := []string{traceParent, traceState}
+	if keepState {
+		drop = drop[:1]
+	}
+	head := *cmp.Or(r.filtered, r.Head)
+	if head.v1 != nil {
+		head.v1 = head.v1.With(traceParent, value, drop...)
+	} else {
+		head.fields = slices.DeleteFunc(slices.Clone(head.fields), func(f hpack.HeaderField) bool { return slices.Contains(drop, f.Name) })
+		// Never indexed: each value is sent once, and would push useful ones out of the HPACK table.
+		head.fields = append(head.fields, hpack.HeaderField{Name: traceParent, Value: value, Sensitive: true})
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.outgoing = &head
+}
+
+// Summary describes the request so far. Only the handler may call it.
+func (r *Request) Summary() Summary {
+	r.mu.Lock()
+	received := r.received
+	r.mu.Unlock()
+	cause := context.Cause(r.ctx)
+	s := Summary{Status: r.written.status, GRPCStatus: r.written.grpcStatus, RequestBytes: received, ResponseBytes: r.written.bytes,
+		Complete: r.responded, ClientGone: !r.responded && cause != nil, Own: r.written.own, Failure: r.failure}
+	if e, ok := errors.AsType[*Error](cause); ok && !r.begun { // serve sends it once the handler has returned
+		s.Own, s.Status, s.Complete, s.ClientGone = e, e.Status, true, false
+	}
+	if s.Own != nil && r.Head.isGRPC() {
+		s.Status, s.GRPCStatus = http.StatusOK, s.Own.grpcStatus()
+	}
+	return s
+}
+
+// EditResponse has e change the final response.
+func (r *Request) EditResponse(e ResponseEditor) { r.editor = e }
+
+// EditRequest changes the header that tries send, unless changes returns nil. It follows Filter, and comes before the first try.
+func (r *Request) EditRequest(changes func(httprule.Header) *httprule.HeaderChanges) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if c := changes(r.outgoing); c != nil {
+		r.filtered, r.outgoing = cmp.Or(r.filtered, r.Head).edited(c), r.outgoing.edited(c) // SetTraceParent begins with the former
+	}
+}
+
+// Uploading is how long the open try has taken to send a request that was not at hand. The client may set that pace, so
+// the time belongs to no part of the way. It is 0 until the request has ended.
+func (r *Request) Uploading() time.Duration {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.current == nil {
+		return 0
+	}
+	return r.current.uploading
+}
+
+// ResponseEditor changes the header of a final response, after the filters of its rule.
+type ResponseEditor interface {
+	// Changes returns nil to leave the header as it is.
+	Changes(status int, h httprule.Header) *httprule.HeaderChanges
+}
+
+// EditResponse has e change the response to the handshake. It comes before the first Write.
+func (c *UpgradeConn) EditResponse(e ResponseEditor) { c.editor = e }
+
+// editedBy returns a response's head after the changes of e, which may be nil.
+func (h *Head) editedBy(e ResponseEditor) *Head {
+	if e == nil {
+		return h
+	}
+	if c := e.Changes(h.Status, h); c != nil {
+		return h.edited(c)
+	}
+	return h
 }

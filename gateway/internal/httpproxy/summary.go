@@ -1,11 +1,5 @@
 package httpproxy
 
-import (
-	"context"
-	"errors"
-	"net/http"
-)
-
 // Summary is what a request's client has sent and received.
 type Summary struct {
 	// Status is 0 if no final response has begun.
@@ -36,21 +30,4 @@ func (w *written) part(p Part) {
 		w.observed.part(p)
 	}
 	w.bytes += int64(len(p.Data))
-}
-
-// Summary describes the request so far. Only the handler may call it.
-func (r *Request) Summary() Summary {
-	r.mu.Lock()
-	received := r.received
-	r.mu.Unlock()
-	cause := context.Cause(r.ctx)
-	s := Summary{Status: r.written.status, GRPCStatus: r.written.grpcStatus, RequestBytes: received, ResponseBytes: r.written.bytes,
-		Complete: r.responded, ClientGone: !r.responded && cause != nil, Own: r.written.own, Failure: r.failure}
-	if e, ok := errors.AsType[*Error](cause); ok && !r.begun { // serve sends it once the handler has returned
-		s.Own, s.Status, s.Complete, s.ClientGone = e, e.Status, true, false
-	}
-	if s.Own != nil && r.Head.isGRPC() {
-		s.Status, s.GRPCStatus = http.StatusOK, s.Own.grpcStatus()
-	}
-	return s
 }

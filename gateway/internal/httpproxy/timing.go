@@ -41,14 +41,3 @@ func (x *PodExchange) Timing(took time.Duration) Timing {
 	}
 	return Timing{Known: true, Gateway: unread, Pod: took - unread}
 }
-
-// Uploading is how long the open try has taken to send a request that was not at hand. The client may set that pace, so
-// the time belongs to no part of the way. It is 0 until the request has ended.
-func (r *Request) Uploading() time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.current == nil {
-		return 0
-	}
-	return r.current.uploading
-}

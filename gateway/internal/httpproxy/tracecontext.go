@@ -1,12 +1,5 @@
 package httpproxy
 
-import (
-	"cmp"
-	"slices"
-
-	"golang.org/x/net/http2/hpack"
-)
-
 // The fields of W3C Trace Context.
 const (
 	traceParent = "traceparent"
@@ -51,24 +44,4 @@ func (h *Head) Version() string {
 		return "1.0"
 	}
 	return "1.1"
-}
-
-// SetTraceParent makes the following tries carry that traceparent in place of the client's. Unless keepState
-// is set they carry no tracestate. Head stays as it is: an earlier try may still be writing it.
-func (r *Request) SetTraceParent(value string, keepState bool) {
-	drop := []string{traceParent, traceState}
-	if keepState {
-		drop = drop[:1]
-	}
-	head := *cmp.Or(r.filtered, r.Head)
-	if head.v1 != nil {
-		head.v1 = head.v1.With(traceParent, value, drop...)
-	} else {
-		head.fields = slices.DeleteFunc(slices.Clone(head.fields), func(f hpack.HeaderField) bool { return slices.Contains(drop, f.Name) })
-		// Never indexed: each value is sent once, and would push useful ones out of the HPACK table.
-		head.fields = append(head.fields, hpack.HeaderField{Name: traceParent, Value: value, Sensitive: true})
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.outgoing = &head
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
-	"github.com/causeway-mesh/causeway/gateway/internal/stopwatch"
 )
 
 // Exchange is the way of one request to a pod, and of its response back.
@@ -79,38 +78,6 @@ type Try struct {
 	listening bool // Response has been called
 	answered  bool
 	uploading time.Duration // see Request.Uploading
-}
-
-// Send begins a try, which ends with ctx at the latest. The request must be Replayable, and have no open
-// try. The caller calls Close.
-func (r *Request) Send(ctx context.Context, x Exchange, limits Limits) *Try {
-	t := &r.first
-	if t.r != nil { // others may still hold a try that has been closed
-		t = new(Try)
-	}
-	*t = Try{r: r, x: x, ctx: ctx, limits: limits, began: stopwatch.Start(), seen: observed{post: r.written.post}}
-	if ctx != r.ctx { // cancel sees to that one
-		t.unwatch = context.AfterFunc(ctx, x.Abort)
-	}
-	r.mu.Lock()
-	r.current = t
-	first, small := r.kept, r.small(MaxReplay)
-	first.Head = r.outgoing
-	r.mu.Unlock()
-	if ctx.Err() != nil {
-		x.Abort()
-	}
-	if small { // no transport makes that wait for long
-		t.upload(first)
-		return t
-	}
-	t.streamed = true
-	r.uploads.Add(1)
-	t.uploader.Go(func() {
-		defer r.uploads.Done()
-		t.upload(first)
-	})
-	return t
 }
 
 // upload sends the request from p on. Response tells of what goes wrong.

@@ -1,7 +1,6 @@
 package podwatch
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -19,30 +18,6 @@ const (
 	// a culprit, and only those that are avoided are listed.
 	maxDescribed = 64
 )
-
-// Outliers lists the pods that are avoided, and those whose latest calls differ plainly from their siblings'. It only explains:
-// no pick depends on it. Until the next call, picks carry a summary of the result.
-func (w *Watch) Outliers() (all []table.Outlier) {
-	now := time.Since(epoch)
-	w.mu.Lock()
-	services := maps.Clone(w.services)
-	idle := map[*service]bool{}
-	for _, s := range services {
-		idle[s] = now-s.usedAt > table.UseWindow
-	}
-	w.mu.Unlock()
-	for _, port := range slices.SortedFunc(maps.Keys(services), federation.ServicePort.Compare) {
-		s := services[port]
-		s.mu.Lock()
-		if s.outliers = (table.Outliers{}); !idle[s] {
-			for _, o := range s.findOutliers(now) {
-				all, s.outliers = append(all, o), s.outliers.With(o)
-			}
-		}
-		s.mu.Unlock()
-	}
-	return all[:min(len(all), table.MaxReportedOutliers)]
-}
 
 // findOutliers finds none where all pods have a symptom. The caller holds the lock.
 func (s *service) findOutliers(now time.Duration) (out []table.Outlier) {

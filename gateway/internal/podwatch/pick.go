@@ -99,19 +99,6 @@ func (w *Watch) Preferred(served *table.Served) []string {
 	return best
 }
 
-// best are the addresses of the pods of the best standing.
-func (s *service) best(now time.Duration) []string {
-	addresses, least := make([]string, 0, len(s.pods)), ^rank(0)
-	for _, p := range s.pods {
-		if r := p.standing(now); r < least {
-			addresses, least = append(addresses[:0], p.Address), r
-		} else if r == least {
-			addresses = append(addresses, p.Address)
-		}
-	}
-	return addresses
-}
-
 // begin gives the call to p.Pod. The caller holds the lock.
 func (p *Pick) begin(now time.Duration) {
 	p.call = p.Pod.health.Begin(now, degraded.Kind{})

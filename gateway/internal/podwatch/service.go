@@ -2,7 +2,6 @@ package podwatch
 
 import (
 	"cmp"
-	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -39,9 +38,6 @@ func (s *service) newPod(address string, group *degraded.Group) *Pod {
 	at, _ := netip.ParseAddrPort(address) // dialing it tells what is wrong
 	return &Pod{Address: address, at: at, health: group.Add(address), ID: podID(s.instance, address)}
 }
-
-// refreshEvery is how often a service's pods are gone through while nothing changes.
-const refreshEvery = forgetAfter / 10
 
 // service is the pods of one service port.
 type service struct {
@@ -82,55 +78,6 @@ type markers struct {
 	silences uint64
 }
 
-func newService() *service {
-	s := &service{group: degraded.NewGroup(degraded.DefaultConfig())}
-	s.group.Replicas = true
-	return s
-}
-
-// lock returns a port's pods, locked and up to date.
-func (w *Watch) lock(served *table.Served, now time.Duration) *service {
-	w.mu.Lock()
-	s := w.services[served.Port]
-	if s == nil {
-		if w.services == nil {
-			w.services = map[federation.ServicePort]*service{}
-		}
-		maps.DeleteFunc(w.services, func(_ federation.ServicePort, s *service) bool { return now-s.usedAt > forgetAfter })
-		s = newService()
-		s.port, s.instance, w.services[served.Port] = served.Port, w.instance, s
-	}
-	s.usedAt = now
-	m := markers{valid: true, silences: w.silences}
-	if c := w.checks[served.Port.Service]; c != nil {
-		m.checked, m.result = c.served.Load(), c.result.Load()
-	}
-	w.mu.Unlock()
-	s.mu.Lock()
-	policy := policyOf(served.Degraded)
-	s.group.SetPolicy(policy)
-	s.failuresOnly = policy.FailuresOnly
-	if s.update(served); m != s.marked {
-		s.marked, s.markedAt = m, now
-		m.result.mark(s, m.checked)
-		for _, p := range s.listed[len(s.pods):] {
-			p.marks = 0 // the kubelet judges a terminating pod, and no health check does
-		}
-		w.markSilent(s.listed)
-		s.regroup()
-	} else if now-s.markedAt > refreshEvery {
-		s.markedAt = now
-		w.markSilent(s.listed) // which keeps the probes going
-		clear(s.zones)         // some may be of older tables
-	}
-	return s
-}
-
-func policyOf(p table.PodPolicy) federation.DegradedPolicy {
-	return federation.DegradedPolicy{Off: p.Action == federation.DegradedReport, FailuresOnly: p.Action != federation.DegradedMove,
-		Objectives: federation.Objectives{LatencyP99: p.LatencyP99}}
-}
-
 func same(a, b []string) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // update follows the table. It costs nothing for the same slices as before.
@@ -169,4 +116,17 @@ func (s *service) find(at netip.AddrPort) *Pod {
 		return p
 	}
 	return s.newPod(at.String(), degraded.NewGroup(degraded.DefaultConfig()))
+}
+
+// best are the addresses of the pods of the best standing.
+func (s *service) best(now time.Duration) []string {
+	addresses, least := make([]string, 0, len(s.pods)), ^rank(0)
+	for _, p := range s.pods {
+		if r := p.standing(now); r < least {
+			addresses, least = append(addresses[:0], p.Address), r
+		} else if r == least {
+			addresses = append(addresses, p.Address)
+		}
+	}
+	return addresses
 }

@@ -27,6 +27,7 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,6 +35,8 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
@@ -215,4 +218,80 @@ func (w *Watch) wanted(p *probed) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return time.Since(p.wanted) < forgetAfter
+}
+
+// refreshEvery is how often a service's pods are gone through while nothing changes.
+const refreshEvery = forgetAfter / 10
+
+func newService() *service {
+	s := &service{group: degraded.NewGroup(degraded.DefaultConfig())}
+	s.group.Replicas = true
+	return s
+}
+
+// lock returns a port's pods, locked and up to date.
+func (w *Watch) lock(served *table.Served, now time.Duration) *service {
+	w.mu.Lock()
+	s := w.services[served.Port]
+	if s == nil {
+		if w.services == nil {
+			w.services = map[federation.ServicePort]*service{}
+		}
+		maps.DeleteFunc(w.services, func(_ federation.ServicePort, s *service) bool { return now-s.usedAt > forgetAfter })
+		s = newService()
+		s.port, s.instance, w.services[served.Port] = served.Port, w.instance, s
+	}
+	s.usedAt = now
+	m := markers{valid: true, silences: w.silences}
+	if c := w.checks[served.Port.Service]; c != nil {
+		m.checked, m.result = c.served.Load(), c.result.Load()
+	}
+	w.mu.Unlock()
+	s.mu.Lock()
+	policy := policyOf(served.Degraded)
+	s.group.SetPolicy(policy)
+	s.failuresOnly = policy.FailuresOnly
+	if s.update(served); m != s.marked {
+		s.marked, s.markedAt = m, now
+		m.result.mark(s, m.checked)
+		for _, p := range s.listed[len(s.pods):] {
+			p.marks = 0 // the kubelet judges a terminating pod, and no health check does
+		}
+		w.markSilent(s.listed)
+		s.regroup()
+	} else if now-s.markedAt > refreshEvery {
+		s.markedAt = now
+		w.markSilent(s.listed) // which keeps the probes going
+		clear(s.zones)         // some may be of older tables
+	}
+	return s
+}
+
+func policyOf(p table.PodPolicy) federation.DegradedPolicy {
+	return federation.DegradedPolicy{Off: p.Action == federation.DegradedReport, FailuresOnly: p.Action != federation.DegradedMove,
+		Objectives: federation.Objectives{LatencyP99: p.LatencyP99}}
+}
+
+// Outliers lists the pods that are avoided, and those whose latest calls differ plainly from their siblings'. It only explains:
+// no pick depends on it. Until the next call, picks carry a summary of the result.
+func (w *Watch) Outliers() (all []table.Outlier) {
+	now := time.Since(epoch)
+	w.mu.Lock()
+	services := maps.Clone(w.services)
+	idle := map[*service]bool{}
+	for _, s := range services {
+		idle[s] = now-s.usedAt > table.UseWindow
+	}
+	w.mu.Unlock()
+	for _, port := range slices.SortedFunc(maps.Keys(services), federation.ServicePort.Compare) {
+		s := services[port]
+		s.mu.Lock()
+		if s.outliers = (table.Outliers{}); !idle[s] {
+			for _, o := range s.findOutliers(now) {
+				all, s.outliers = append(all, o), s.outliers.With(o)
+			}
+		}
+		s.mu.Unlock()
+	}
+	return all[:min(len(all), table.MaxReportedOutliers)]
 }

@@ -1,18 +1,13 @@
 package session
 
 import (
-	"net/http"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
-
-// noCPU is the response to a request that has waited too long for its start.
-var noCPU = &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", Detail: upstream.ErrNoCPU.Error() + "; " + unseen}
 
 // TryStart implements httpproxy.Gate. While memory is short, an HTTP/2 request goes on to be refused for that.
 func (s *session) TryStart() bool {
@@ -50,12 +45,4 @@ const departedAfter = time.Second
 
 func (s *session) sheds(a httpproxy.Admission) bool {
 	return a.Refused || a.Waited >= departedAfter && (a.Reset || s.conn.HalfClosed())
-}
-
-// shed answers a request that there is no CPU time for. It is not among the port's calls, by which rollouts judge a cluster.
-func (r *request) shed() {
-	r.b.s.recorder.ShedForCPU(r.b.port, "")
-	r.search.FailedBy = table.SourceGateway
-	r.req.Fail(noCPU)
-	r.answered()
 }

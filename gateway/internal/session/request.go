@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/internal/affinity"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
@@ -214,4 +217,77 @@ func (r *request) fail(err error) {
 		r.search.CountShed()
 	}
 	r.refuse(err)
+}
+
+// noCPU is the response to a request that has waited too long for its start.
+var noCPU = &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", Detail: upstream.ErrNoCPU.Error() + "; " + unseen}
+
+// shed answers a request that there is no CPU time for. It is not among the port's calls, by which rollouts judge a cluster.
+func (r *request) shed() {
+	r.b.s.recorder.ShedForCPU(r.b.port, "")
+	r.search.FailedBy = table.SourceGateway
+	r.req.Fail(noCPU)
+	r.answered()
+}
+
+// classify applies what the service's owner has declared: which calls are reads, and which belong to one user.
+func (r *request) classify() {
+	route := &r.search.Route
+	if reads := route.HTTP.Reads; reads != nil && r.req.DeclareRead(reads.Calls) {
+		if r.search.Kind.Write = false; r.call.Policy.Retries.Attempts > 0 {
+			r.search.Read = r.req
+		}
+	}
+	user := affinity.Of(route, r.req.Head, r.search.Client.Addr())
+	r.search.SetSession(user)
+	r.call.Policy.Affinity = route.Affinity
+	r.req.EditRequest(user.Hide)
+}
+
+// pin has the client's cookies name the pod that answers.
+func (r *request) pin(answer *forward.Try) {
+	pod := answer.Pod.Pod
+	if answer.Pod.Detour {
+		pod = 0
+	}
+	r.req.EditResponse(&affinity.Answer{Session: r.search.Session, Route: &r.search.Route, Method: r.req.Head.Method,
+		Cluster: answer.Cluster, Pod: pod, Retried: r.retried != nil, AppCookies: &r.b.s.srv.appCookies})
+}
+
+// newTry never returns the same try twice: a review may still hold one that has been closed.
+func (r *request) newTry(cand balance.Candidate, up upstream.Conn) *try {
+	t := &r.first
+	if t.r != nil {
+		t = new(try)
+	}
+	t.r, t.up, t.Cluster, t.Stream, t.after = r, up, cand.Cluster, up.Stream, r.sentAfter
+	t.grant = inflight.Grant{Call: r.search.Call(cand), Client: r.b.s.client.Addr(), Stream: t.Stream, Holder: t}
+	return t
+}
+
+// limits are those of a try that begins now.
+func (r *request) limits(cand balance.Candidate) httpproxy.Limits {
+	cfg := &r.b.s.srv.cfg
+	limits := httpproxy.Limits{PerTry: cmp.Or(r.search.Route.HTTP.PerTryTimeout, cfg.ResponseTimeout), Fair: cfg.AttemptSlack}
+	if deadline, bounded := r.ctx.Deadline(); bounded {
+		limits.Deadline = max(time.Until(deadline), 1)
+	}
+	if d := r.backendTimeout(); d > 0 && (limits.Deadline == 0 || d < limits.Deadline) {
+		limits.Deadline = d
+	}
+	if limits.Timeout() > 0 {
+		limits.Fair += r.search.Queued + r.search.Connector.Lag(cand)
+		if p := r.search.Connector.Path(cand); p != nil {
+			limits.Fair += 2 * p.RTT()
+		}
+	}
+	return limits
+}
+
+// backendTimeout bounds a try to the end of its response; 0 is no bound.
+func (r *request) backendTimeout() time.Duration {
+	if r.rule == nil {
+		return 0
+	}
+	return r.rule.BackendTimeout
 }

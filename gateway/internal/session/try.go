@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/degraded"
 	"github.com/causeway-mesh/causeway/federation/table"
-	"github.com/causeway-mesh/causeway/gateway/balance"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
@@ -34,44 +32,6 @@ type try struct {
 	after       time.Duration // from the request's beginning to its own
 	// accepted says that a pod has accepted it, and timed that its time has been counted.
 	accepted, timed atomic.Bool
-}
-
-// newTry never returns the same try twice: a review may still hold one that has been closed.
-func (r *request) newTry(cand balance.Candidate, up upstream.Conn) *try {
-	t := &r.first
-	if t.r != nil {
-		t = new(try)
-	}
-	t.r, t.up, t.Cluster, t.Stream, t.after = r, up, cand.Cluster, up.Stream, r.sentAfter
-	t.grant = inflight.Grant{Call: r.search.Call(cand), Client: r.b.s.client.Addr(), Stream: t.Stream, Holder: t}
-	return t
-}
-
-// limits are those of a try that begins now.
-func (r *request) limits(cand balance.Candidate) httpproxy.Limits {
-	cfg := &r.b.s.srv.cfg
-	limits := httpproxy.Limits{PerTry: cmp.Or(r.search.Route.HTTP.PerTryTimeout, cfg.ResponseTimeout), Fair: cfg.AttemptSlack}
-	if deadline, bounded := r.ctx.Deadline(); bounded {
-		limits.Deadline = max(time.Until(deadline), 1)
-	}
-	if d := r.backendTimeout(); d > 0 && (limits.Deadline == 0 || d < limits.Deadline) {
-		limits.Deadline = d
-	}
-	if limits.Timeout() > 0 {
-		limits.Fair += r.search.Queued + r.search.Connector.Lag(cand)
-		if p := r.search.Connector.Path(cand); p != nil {
-			limits.Fair += 2 * p.RTT()
-		}
-	}
-	return limits
-}
-
-// backendTimeout bounds a try to the end of its response; 0 is no bound.
-func (r *request) backendTimeout() time.Duration {
-	if r.rule == nil {
-		return 0
-	}
-	return r.rule.BackendTimeout
 }
 
 // hold keeps the try under review until it is closed, and gives a request to a pod of this cluster the

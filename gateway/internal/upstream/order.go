@@ -2,10 +2,16 @@ package upstream
 
 import (
 	"context"
+	"errors"
 	"iter"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
 	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
 // Candidates yields one round's candidates, each with the context for reaching it. Those with a suspect path come
@@ -141,12 +147,76 @@ func (s *Search) input() balance.Input {
 	return in
 }
 
-func (c *Connector) down(cand balance.Candidate) bool {
-	path := c.Path(cand)
-	return path != nil && path.State() == table.PathDown
+// NoteFailure notes who has made the latest try fail, and how. That counts only if the call ends so.
+func (s *Search) NoteFailure(by table.Source, how table.Failure) { s.FailedBy, s.Failure = by, how }
+
+// Blame is NoteFailure, and counts the try at a cluster. A caller that leaves fails no try.
+func (s *Search) Blame(c federation.ClusterName, by table.Source, how table.Failure) {
+	if s.NoteFailure(by, how); by != table.SourceCaller && s.Counter != nil {
+		s.Counter.TryFailed(s.Table, c, s.Protocol, by, how)
+	}
 }
 
-func (c *Connector) suspect(cand balance.Candidate) bool {
-	path := c.Path(cand)
-	return path != nil && path.Suspect()
+// BlameRefusal is Blame for a candidate that has not accepted. It ignores the refusals that are part of ordinary work,
+// such as those of a gateway that stops.
+func (s *Search) BlameRefusal(cand balance.Candidate, err error) {
+	switch by := SourceOf(err); {
+	case tunnel.AskAgain(err), tunnel.Leaving(err), errors.Is(err, httpproxy.ErrUnprocessed), errors.Is(err, context.Canceled), errors.Is(err, resilience.ErrBudget):
+	case by == table.SourceRule: // another cluster may be allowed, or have capacity
+		s.NoteFailure(by, failureOf(err))
+	case by != table.SourceUnknown:
+		s.Blame(cand.Cluster, by, failureOf(err))
+	default:
+		by, how := s.unaccepted(cand, err), table.Failure{}
+		if by == table.SourcePod {
+			if how = endpoint.FailureOf(err); errors.Is(err, errServiceSilent) {
+				how.Kind = table.ErrorConnectTimeout
+			}
+		}
+		s.Blame(cand.Cluster, by, how)
+	}
+}
+
+// failureOf says what a refusal tells beyond its source.
+func failureOf(err error) (f table.Failure) {
+	switch nack, refused := errors.AsType[*tunnel.NackError](err); {
+	case refused && nack.Reason == tunnel.Refused:
+		f.Kind = table.ErrorNotExported
+	case refused && nack.Reason == tunnel.Overloaded:
+		f.Kind = table.ErrorPodLimit
+	case refused:
+		f.Kind, f.PodPort = nack.Dial, nack.PodPort
+	case errors.Is(err, resilience.ErrFull):
+		f.Kind = table.ErrorCircuitBreaker
+	default:
+		f = endpoint.FailureOf(err)
+	}
+	return f
+}
+
+// unaccepted says who is to blame for an attempt that has got neither an acceptance nor a refusal.
+func (s *Search) unaccepted(cand balance.Candidate, err error) table.Source {
+	c := s.Connector
+	switch late := c.lateGateway(c.Path(cand), c.cfg.AttemptMin); {
+	case errors.Is(err, tunnel.ErrPathDown):
+		return table.SourceLink
+	case late != table.SourceUnknown:
+		return late
+	case cand.Local, errors.Is(err, errServiceSilent):
+		return table.SourcePod
+	}
+	return table.SourceLink
+}
+
+// BlameCut is Blame for an accepted try whose stream neither of its ends has ended. A suspicion fails no such try: it may
+// be wrong, and it moves at once all that wait for their pods, however long they have.
+func (s *Search) BlameCut(c federation.ClusterName, stream *tunnel.Stream) {
+	switch cut := stream.Cut(); {
+	case SourceOf(cut) == table.SourceRule:
+		s.NoteFailure(table.SourceRule, table.Failure{})
+	case errors.Is(cut, tunnel.ErrSuspect):
+		s.NoteFailure(table.SourceLink, table.Failure{})
+	default:
+		s.Blame(c, table.SourceLink, table.Failure{})
+	}
 }

@@ -71,15 +71,6 @@ func (s *Search) awaitsOwnPod() bool {
 	return (s.Route.Affinity || s.Session.PodKey() != 0) && s.Route.Port.Protocol != federation.UDP
 }
 
-// answerTimeout is how long an attempt waits for its answer, by the measured round trip and by recent answers.
-func (c *Connector) answerTimeout(path *tunnel.Path) time.Duration {
-	rtt := path.RTT()
-	if rtt == 0 {
-		return max(c.cfg.FirstContact, 2*path.Overdue(0)) // a peer that only dials out may be far away
-	}
-	return max(2*rtt+c.cfg.AttemptSlack, c.cfg.AttemptMin, min(2*path.AnswerTime(), c.cfg.AttemptMax))
-}
-
 // answer is await, and tells the path how long it took. With affinity the wait may be for the client's own pod,
 // and says nothing of the gateway.
 func (up *Conn) answer(ctx context.Context, first *Early) (int, error) {
@@ -157,20 +148,6 @@ func (up *Conn) await(ctx context.Context, first *Early) (int, error) {
 			return sent, context.Cause(ctx)
 		}
 	}
-}
-
-func (c *Connector) startTimer(d time.Duration) *time.Timer {
-	timer, reused := c.timers.Get().(*time.Timer)
-	if !reused {
-		return time.NewTimer(d)
-	}
-	timer.Reset(d)
-	return timer
-}
-
-func (c *Connector) stopTimer(timer *time.Timer) {
-	timer.Stop()
-	c.timers.Put(timer)
 }
 
 // timedOut is the result of an OPEN whose timeout has passed.

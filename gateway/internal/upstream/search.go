@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -19,6 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/affinity"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
+	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
 	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -270,4 +272,183 @@ func (s *Search) target(c federation.ClusterName) *resilience.Target {
 		return s.Connector.Target(r.Port, c)
 	}
 	return s.Connector.deps.Targets.PodTarget(table.PodPort{Port: r.Port, Pod: federation.PodID{Cluster: c, Name: r.Pod}})
+}
+
+// Why an attempt goes to its cluster. docs/reference/traces.md lists them for users.
+const (
+	reasonFirstTier  = "first_tier"
+	reasonShare      = "share"
+	reasonDemotion   = "demotion"
+	reasonAffinity   = "affinity"
+	reasonPod        = "pod"
+	reasonFallback   = "fallback"
+	reasonFailover   = "failover"
+	reasonRetry      = "retry"
+	reasonLastResort = "last_resort"
+)
+
+// maxDemoted bounds the demoted clusters that a span names.
+const maxDemoted = 16
+
+// reason says why a candidate is tried. previous is the cluster of the attempt before, or "".
+func reason(route *table.Route, cand balance.Candidate, previous federation.ClusterName) string {
+	switch {
+	case previous == cand.Cluster:
+		return reasonRetry
+	case previous != "":
+		return reasonFailover
+	case route.Pod != "":
+		return reasonPod
+	case cand.LastResort:
+		return reasonLastResort
+	}
+	tier, target := place(route, cand.Cluster)
+	hasShares := balance.Pick(route, 0) != nil
+	switch {
+	case hasShares && target.Share == 0:
+		return reasonFallback
+	case tier > 0 && allDemoted(route.Tiers[:tier]):
+		return reasonDemotion
+	case !hasShares && tier > 0:
+		return reasonFallback
+	case route.Affinity:
+		return reasonAffinity
+	case tier > 0:
+		return reasonShare
+	}
+	return reasonFirstTier
+}
+
+func allDemoted(tiers []table.Tier) bool {
+	return !slices.ContainsFunc(tiers, func(tier table.Tier) bool {
+		return slices.ContainsFunc(tier.Targets, func(t table.Target) bool { return !t.LastResort })
+	})
+}
+
+// place finds a cluster among a route's targets.
+func place(route *table.Route, c federation.ClusterName) (tier int, target table.Target) {
+	for i, t := range route.Tiers {
+		if j := slices.IndexFunc(t.Targets, func(t table.Target) bool { return t.Cluster == c }); j >= 0 {
+			return i, t.Targets[j]
+		}
+	}
+	return 0, table.Target{}
+}
+
+func describe(route *table.Route) tracing.Route {
+	out := tracing.Route{Rule: route.Rule}
+	for _, tier := range route.Tiers {
+		for _, t := range tier.Targets {
+			if t.LastResort && len(out.Demoted) < maxDemoted {
+				out.Demoted = append(out.Demoted, string(t.Cluster))
+			}
+		}
+	}
+	return out
+}
+
+// TraceAttempt notes that a candidate is being tried.
+func (s *Search) TraceAttempt(cand balance.Candidate) {
+	if s.Trace == nil {
+		return
+	}
+	previous := s.Trace.Previous()
+	if previous == "" {
+		s.Trace.SetRoute(describe(&s.Route))
+	}
+	region := s.Table.Peers[cand.Cluster].Region
+	if cand.Local {
+		region = s.Table.Place.Region
+	}
+	s.Trace.Attempt(tracing.Target{Cluster: cand.Cluster, Region: region, Gateway: cand.Gateway.Instance, Reason: reason(&s.Route, cand, previous)})
+}
+
+// TraceAcceptance ends an attempt: a connection's, or that of a request which the candidate has not accepted.
+func (s *Search) TraceAcceptance(err error) {
+	switch {
+	case s.Trace == nil:
+	case err == nil:
+		s.Trace.Answered(0, "")
+	default:
+		s.Trace.Failed(outcome(err), err, "")
+	}
+}
+
+// Dial opens a connection to a pod of one cluster, if residency, fence and access rules allow that. It is no call: it counts
+// neither for nor against the cluster, and the Conn has no Attempt.
+func (s *Search) Dial(ctx context.Context, cluster federation.ClusterName) (Conn, error) {
+	in := s.input()
+	in.Takes, in.Fails = nil, nil // asking would use up a trial
+	err := ErrEmptyRoute
+	for _, cand := range balance.Order(in) {
+		if cand.Cluster != cluster {
+			continue
+		}
+
+		if err := s.Authorize(cand); err != nil {
+			return Conn{}, err
+		}
+		if cand.Local {
+			return s.openLocal(ctx)
+		}
+		var up Conn
+		if up, err = s.openPeer(ctx, nil, cand, dialTimeouts); err == nil || Denied(err) || ctx.Err() != nil {
+			return up, err
+		}
+	}
+	return Conn{}, err
+}
+
+// dialTimeouts multiplies the usual timeout of an attempt. A client would go on to another cluster, and Dial has none.
+const dialTimeouts = 8
+
+// Identify sets Caller, if some access rule needs it. Other services are not told who calls.
+func (s *Search) Identify() {
+	if s.Table.CallerNeeded(&s.Route) {
+		s.Caller, _ = s.Connector.deps.Caller(s.Client.Addr())
+	}
+}
+
+// Call is the client's call to a candidate, as the rules see it.
+func (s *Search) Call(cand balance.Candidate) rules.Call {
+	c := rules.Call{Port: s.Route.Port, Parent: s.Parent, Cluster: cand.Cluster, Via: cand.Via, Caller: s.Caller}
+	if cand.Local {
+		c.Way = rules.Local
+	}
+	return c
+}
+
+// Authorize returns why the rules keep the client from a candidate, and records that.
+func (s *Search) Authorize(cand balance.Candidate) error {
+	deps := &s.Connector.deps
+	t := deps.Table()
+	if t != s.Table {
+		if _, served := t.Served[s.Route.Port]; !served {
+			t = s.Table // the search may still use its endpoints
+		}
+	}
+	err := deps.Rules.Authorize(t, new(s.Call(cand)))
+	if Denied(err) {
+		s.Record.Cluster, s.Record.Gateway = cand.Cluster, ""
+	}
+	return err
+}
+
+// CountForbidden counts and logs the clusters that a residency has kept from a search that has ended with err.
+// They are no targets, so no attempt has counted them.
+func (s *Search) CountForbidden(err error) {
+	if !errors.Is(err, ErrNoTarget) {
+		return
+	}
+	deps := &s.Connector.deps
+	for _, c := range s.Route.Forbidden {
+		why := deps.Rules.Forbids(&rules.Call{Port: s.Route.Port, Cluster: c})
+		if why == nil {
+			continue // the rules have just changed
+		}
+		deps.Recorder.Forbidden(telemetry.Egress, why)
+		if why.Cluster != c {
+			return // this cluster may not call any
+		}
+	}
 }

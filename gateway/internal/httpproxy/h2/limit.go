@@ -1,6 +1,7 @@
 package h2
 
 import (
+	"slices"
 	"time"
 
 	"golang.org/x/net/http2"
@@ -69,4 +70,104 @@ func (c *Conn) headerLate() {
 		c.end(errCalm)
 	}
 	time.AfterFunc(closeWait, func() { _ = c.transport.Close() }) // a client that does not read would keep GOAWAY waiting
+}
+
+const (
+	// A stream that is turned away gets its refusal after one to two times refusalDelay, since its client may call
+	// again at once. Meanwhile it takes one of the client's streams, and four bytes here.
+	refusalDelay = time.Second
+	// refusalsPerStream are sent sooner for each stream that ends, once half of the client's streams wait for one. A
+	// client that has no stream left sends its oldest calls first, and those are about to time out.
+	refusalsPerStream = 16
+)
+
+// readPayload returns a request's head as a bare HeadersFrame if it is turned away.
+func (c *Conn) readPayload(framer *http2.Framer, h http2.FrameHeader) (http2.Frame, error) {
+	if c.turnsAway(h) {
+		return skipHead(framer, h)
+	}
+	return framer.ReadFrameForHeader(h)
+}
+
+// turnsAway says whether a frame is the whole head of a request that shall not be read.
+func (c *Conn) turnsAway(h http2.FrameHeader) bool {
+	if h.Type != http2.FrameHeaders || !h.Flags.Has(http2.FlagHeadersEndHeaders) || c.cfg.TurnAway == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.opensStream(h.StreamID) && c.cfg.TurnAway()
+}
+
+// skipHead reads such a frame, and only keeps HPACK's table up to date.
+func skipHead(framer *http2.Framer, h http2.FrameHeader) (http2.Frame, error) {
+	decoder := framer.ReadMetaHeaders
+	framer.ReadMetaHeaders = nil
+	f, err := framer.ReadFrameForHeader(h)
+	framer.ReadMetaHeaders = decoder
+	head, ok := f.(*http2.HeadersFrame)
+	if !ok {
+		return nil, err
+	}
+	decoder.SetEmitEnabled(false) // the framer enables it for each head that it decodes
+	if _, err := decoder.Write(head.HeaderBlockFragment()); err != nil || decoder.Close() != nil {
+		return nil, http2.ConnectionError(http2.ErrCodeCompression)
+	}
+	return head, nil
+}
+
+// onSkippedHead has a stream wait for its refusal. The caller holds the lock, as for all that follows.
+func (c *Conn) onSkippedHead(id uint32) {
+	if !c.opensStream(id) { // GOAWAY has refused it meanwhile
+		return
+	}
+	away := &c.turnedAway
+	c.lastID, c.abandoned, away.ids = id, id, append(away.ids, id)
+	if c.refuseOldest(len(away.ids) - c.cfg.MaxStreams); away.timer == nil {
+		away.due, away.timer = id, time.AfterFunc(refusalDelay, c.refuseDue)
+	}
+}
+
+// refuseDue is the timer's, and takes the lock.
+func (c *Conn) refuseDue() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	away := &c.turnedAway
+	due, _ := slices.BinarySearch(away.ids, away.due+1)
+	if c.refuseOldest(due); len(away.ids) == 0 {
+		*away = turnedAway{}
+		return
+	}
+	away.due = c.lastID
+	away.timer.Reset(refusalDelay)
+}
+
+// refuseSooner is called for each stream that ends.
+func (c *Conn) refuseSooner() {
+	c.refuseOldest(min(refusalsPerStream, len(c.turnedAway.ids)-c.cfg.MaxStreams/2))
+}
+
+// refuseOldest does nothing unless n is positive.
+func (c *Conn) refuseOldest(n int) {
+	for away := &c.turnedAway; n > 0; n-- {
+		id := away.ids[0]
+		if away.ids = away.ids[1:]; c.err == nil {
+			c.queued(c.out.framer.WriteRSTStream(id, http2.ErrCodeRefusedStream))
+		}
+	}
+}
+
+// turnedAway is the streams that wait for their refusal.
+type turnedAway struct {
+	ids   []uint32    // ascending; at most MaxStreams
+	due   uint32      // the timer refuses those up to this one
+	timer *time.Timer // nil unless it runs
+}
+
+// forget drops a stream that its client has reset, if it is one of them.
+func (a *turnedAway) forget(id uint32) {
+	if i, found := slices.BinarySearch(a.ids, id); found {
+		copy(a.ids[1:], a.ids[:i]) // it is among the oldest
+		a.ids = a.ids[1:]
+	}
 }

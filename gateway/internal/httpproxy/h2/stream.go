@@ -74,15 +74,6 @@ func (in *inbox) append(data []byte) {
 
 func (in *inbox) empty() bool { return len(in.heads) == 0 && len(in.chunks) == 0 }
 
-func (c *Conn) newStream() *Stream {
-	s := &Stream{c: c}
-	s.readable.L = &c.mu
-	s.in.heads = s.in.firstHead[:0]
-	s.in.flow.window = int64(c.cfg.StreamWindow)
-	c.open++
-	return s
-}
-
 func (s *Stream) begin(id uint32) {
 	s.id, s.sendable = id, s.c.peer.streamWindow
 	s.c.streams[id] = s

@@ -17,6 +17,7 @@ package prober
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -24,6 +25,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 )
 
 // heartbeats is how many independent connections witness a path.
@@ -234,4 +236,48 @@ func (p *Prober) setDraining(decide func() bool) {
 	if changed {
 		p.deps.Changed(was.State, was.State, was.Cause)
 	}
+}
+
+// loop keeps connection i: it dials it, and dials it again when it has ended.
+func (p *Prober) loop(ctx context.Context, i int) {
+	for failures := 0; ctx.Err() == nil; {
+		if p.connect(ctx, i) > UpAfter {
+			failures = 0 // it has lived: find out at once whether the peer does
+			continue
+		}
+		timer := time.NewTimer(p.deps.Backoff(failures))
+		select {
+		case <-ctx.Done():
+		case <-p.again[i]:
+		case <-timer.C:
+		}
+		timer.Stop()
+		failures++
+	}
+}
+
+// connect is the life of one connection, which is read here. It returns how many PONGs came.
+func (p *Prober) connect(ctx context.Context, i int) (pongs int64) {
+	w, began, allowed := &watch{prober: p, i: i}, p.deps.Now(), p.timing.dialTook.Load()
+	conn, err := p.deps.Connect(ctx, Events{Pong: w.answered, Drain: func() { w.drained.Store(true); p.setDraining(func() bool { return true }) }})
+	if err != nil {
+		p.note(i, witness{failed, "dialing: " + err.Error()}, err)
+		if _, late := errors.AsType[*dialer.TimeoutError](err); late {
+			p.timing.dialTook.CompareAndSwap(allowed, 0) // allowing for it has not helped
+			p.measure(ctx)
+		}
+		return 0
+	}
+	p.dialled(p.deps.Now() - began)
+	w.begin(conn)
+	err = conn.Run(ctx)
+	w.end()
+	switch pongs = w.pongs.Load(); {
+	case err == nil, ctx.Err() != nil, errors.Is(err, errSilent):
+	case pongs == 0: // in TLS 1.3 the peer's refusal comes after our handshake
+		p.note(i, witness{failed, "dialing: " + err.Error()}, err)
+	default:
+		p.note(i, witness{lost, "connection lost: " + err.Error()}, err)
+	}
+	return pongs
 }

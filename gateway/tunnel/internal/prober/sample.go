@@ -64,28 +64,3 @@ func (w *watch) sampleSilence(now time.Duration) {
 		}
 	})
 }
-
-// Progress takes how many data tunnels were in use, and how many of them have been silent for wait.
-func (p *Prober) Progress(used, stalled int, wait time.Duration) {
-	if p.Alive() {
-		p.regrade(func(g *grade) { g.progress(p.deps.Now(), used, stalled, wait) })
-	}
-}
-
-// regrade changes the grade under the lock, and tells of the result.
-func (p *Prober) regrade(change func(*grade)) {
-	p.changing.Lock()
-	defer p.changing.Unlock()
-	p.mu.Lock()
-	was := p.grade.degraded()
-	change(&p.grade)
-	is, inDoubt := p.grade.degraded(), p.grade.inDoubt()
-	evidence, _, _ := p.grade.result()
-	p.mu.Unlock()
-	if inDoubt {
-		p.deps.Compare()
-	}
-	if is != was {
-		p.deps.Degraded(evidence)
-	}
-}

@@ -1,9 +1,14 @@
 package prober
 
 import (
+	"context"
 	"hash/fnv"
+	"net"
 	"sync/atomic"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
 const (
@@ -149,3 +154,107 @@ func (d *deadline) woke(now, due, sign time.Duration) {
 
 // ends is the moment from which on the connection is silent.
 func (d *deadline) ends(timeout time.Duration) time.Duration { return d.since + d.forgiven + timeout }
+
+// Timeouts follow the round trip, and only a connection can measure it. So a path that has become much longer
+// would never connect again. While heartbeat dials time out, a dial with a long timeout goes on beside them, and its
+// duration stands in for the round trip until the next PONG.
+
+const (
+	// measureEvery is the least time between two such dials. They overlap, because one that began
+	// during an outage may wait seconds for its kernel's next SYN.
+	measureEvery = 4 * time.Second
+	// slowDial is how much longer than two round trips a dial must take to cast doubt on them.
+	slowDial = 500 * time.Millisecond
+	// maxRoundTrip is the longest that a path supports. A PING that has taken longer has waited for the end of an outage.
+	maxRoundTrip = 3 * time.Second
+)
+
+// ExpectedRTT is the round trip that timeouts allow for; 0 is unknown.
+func (p *Prober) ExpectedRTT() time.Duration {
+	return max(p.RTT(), time.Duration(p.timing.dialTook.Load()))
+}
+
+// measure starts a dial with a long timeout, unless the path is up or one has started lately.
+func (p *Prober) measure(ctx context.Context) {
+	now, next := p.deps.Now(), p.timing.nextMeasure.Load()
+	if p.up() || int64(now) < next || !p.timing.nextMeasure.CompareAndSwap(next, int64(now+measureEvery)) {
+		return
+	}
+	p.work.Go(func() {
+		if took, err := p.deps.Measure(ctx); err == nil {
+			p.dialled(took)
+			p.Retry()
+		}
+	})
+}
+
+// dialled takes the duration of a dial that has succeeded.
+func (p *Prober) dialled(took time.Duration) {
+	if !p.up() && took > 2*p.RTT()+slowDial {
+		p.timing.dialTook.Store(int64(took))
+	}
+}
+
+// Measured takes the round trip of a PING on a data tunnel. It stands in too, while no heartbeat connection answers.
+func (p *Prober) Measured(rtt time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if (p.status.State == table.PathDown || p.unproven()) && (rtt > p.RTT()+slowDial || p.timing.dialTook.Load() != 0) {
+		p.timing.dialTook.Store(int64(min(rtt, maxRoundTrip)))
+	}
+}
+
+// Progress takes how many data tunnels were in use, and how many of them have been silent for wait.
+func (p *Prober) Progress(used, stalled int, wait time.Duration) {
+	if p.Alive() {
+		p.regrade(func(g *grade) { g.progress(p.deps.Now(), used, stalled, wait) })
+	}
+}
+
+// regrade changes the grade under the lock, and tells of the result.
+func (p *Prober) regrade(change func(*grade)) {
+	p.changing.Lock()
+	defer p.changing.Unlock()
+	p.mu.Lock()
+	was := p.grade.degraded()
+	change(&p.grade)
+	is, inDoubt := p.grade.degraded(), p.grade.inDoubt()
+	evidence, _, _ := p.grade.result()
+	p.mu.Unlock()
+	if inDoubt {
+		p.deps.Compare()
+	}
+	if is != was {
+		p.deps.Degraded(evidence)
+	}
+}
+
+// lossDecay is what a second leaves of the weight of a sample: half of it is gone after 69 s, some 700
+// segments of fast heartbeats.
+const lossDecay = 0.99
+
+// recentLossDecay is the same for the loss of the last few seconds.
+const recentLossDecay = 0.9
+
+// noteSegments reads the counts of a connection, and returns them for the next time.
+func (p *Prober) noteSegments(c net.Conn, was tcpinfo.Segments, ago time.Duration) tcpinfo.Segments {
+	is, known := tcpinfo.Count(c)
+	if !known {
+		return was
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.loss.add(was, is, ago, lossDecay)
+	p.grade.loss.add(was, is, ago, recentLossDecay)
+	return is
+}
+
+// Loss is Status.Loss, or 0 while that rests on fewer than least lost segments.
+func (p *Prober) Loss(least float64) float64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.loss.resent < least {
+		return 0
+	}
+	return p.loss.ratio()
+}

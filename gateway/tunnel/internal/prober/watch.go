@@ -1,13 +1,11 @@
 package prober
 
 import (
-	"context"
 	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 
@@ -20,50 +18,6 @@ const (
 
 // errSilent ends a connection whose silence has been noted.
 var errSilent = errors.New("heartbeat connection is silent")
-
-// loop keeps connection i: it dials it, and dials it again when it has ended.
-func (p *Prober) loop(ctx context.Context, i int) {
-	for failures := 0; ctx.Err() == nil; {
-		if p.connect(ctx, i) > UpAfter {
-			failures = 0 // it has lived: find out at once whether the peer does
-			continue
-		}
-		timer := time.NewTimer(p.deps.Backoff(failures))
-		select {
-		case <-ctx.Done():
-		case <-p.again[i]:
-		case <-timer.C:
-		}
-		timer.Stop()
-		failures++
-	}
-}
-
-// connect is the life of one connection, which is read here. It returns how many PONGs came.
-func (p *Prober) connect(ctx context.Context, i int) (pongs int64) {
-	w, began, allowed := &watch{prober: p, i: i}, p.deps.Now(), p.timing.dialTook.Load()
-	conn, err := p.deps.Connect(ctx, Events{Pong: w.answered, Drain: func() { w.drained.Store(true); p.setDraining(func() bool { return true }) }})
-	if err != nil {
-		p.note(i, witness{failed, "dialing: " + err.Error()}, err)
-		if _, late := errors.AsType[*dialer.TimeoutError](err); late {
-			p.timing.dialTook.CompareAndSwap(allowed, 0) // allowing for it has not helped
-			p.measure(ctx)
-		}
-		return 0
-	}
-	p.dialled(p.deps.Now() - began)
-	w.begin(conn)
-	err = conn.Run(ctx)
-	w.end()
-	switch pongs = w.pongs.Load(); {
-	case err == nil, ctx.Err() != nil, errors.Is(err, errSilent):
-	case pongs == 0: // in TLS 1.3 the peer's refusal comes after our handshake
-		p.note(i, witness{failed, "dialing: " + err.Error()}, err)
-	default:
-		p.note(i, witness{lost, "connection lost: " + err.Error()}, err)
-	}
-	return pongs
-}
 
 // watch pings on one connection until that ends, or has been silent for too long. It lives in a timer
 // and in the connection's reader, because hundreds of goroutines that only wait would cost megabytes.
