@@ -29,14 +29,3 @@ func RemoveStore(ctx context.Context) error {
 	_, err := run(ctx, nil, "docker", "rm", "--force", "--volumes", StoreContainer)
 	return err
 }
-
-// Helm runs helm against one cluster.
-func (l *Lab) Helm(ctx context.Context, cluster string, args ...string) error {
-	_, err := run(ctx, nil, "helm", append([]string{"--kubeconfig", l.Kubeconfig, "--kube-context", cluster}, args...)...)
-	return err
-}
-
-// Rollout waits until a workload of Causeway's has been rolled out.
-func (l *Lab) Rollout(ctx context.Context, cluster, what string) (string, error) {
-	return l.Kubectl(ctx, cluster, "-n", "causeway-system", "rollout", "status", what, "--timeout=170s", "--request-timeout=0")
-}

@@ -196,3 +196,107 @@ func Await(ctx context.Context, what string, cond func(context.Context) error) e
 		}
 	}
 }
+
+// Helm runs helm against one cluster.
+func (l *Lab) Helm(ctx context.Context, cluster string, args ...string) error {
+	_, err := run(ctx, nil, "helm", append([]string{"--kubeconfig", l.Kubeconfig, "--kube-context", cluster}, args...)...)
+	return err
+}
+
+// Rollout waits until a workload of Causeway's has been rolled out.
+func (l *Lab) Rollout(ctx context.Context, cluster, what string) (string, error) {
+	return l.Kubectl(ctx, cluster, "-n", "causeway-system", "rollout", "status", what, "--timeout=170s", "--request-timeout=0")
+}
+
+// Collect keeps what explains a failed run: objects, events, logs and tables, a
+// folder for each cluster under dir. It does what it can and reports nothing: the
+// run has failed already.
+func (l *Lab) Collect(ctx context.Context, dir string) {
+	for _, cluster := range l.cfg.Clusters {
+		to := filepath.Join(dir, cluster)
+		if os.MkdirAll(to, 0o755) != nil {
+			return
+		}
+		keep := func(name string, args ...string) {
+			text, err := l.Kubectl(ctx, cluster, args...)
+			if err != nil {
+				text += "\n" + err.Error()
+			}
+			_ = os.WriteFile(filepath.Join(to, name), []byte(text), 0o644)
+		}
+		keep("pods.txt", "get", "pods", "-A", "-o", "wide")
+		keep("events.txt", "get", "events", "-A", "--sort-by=.lastTimestamp")
+		keep("causeway.yaml", "get", "meshfederations,routingpolicies,effectivepolicies,serviceexports,serviceimports", "-A", "-o", "yaml")
+		keep("workloads.yaml", "get", "all,endpointslices,configmaps", "-n", "causeway-system", "-o", "yaml")
+		keep("shop.yaml", "get", "all,endpointslices", "-n", "shop", "-o", "yaml")
+		keep("services.yaml", "get", "services,endpointslices", "-A", "-o", "yaml")
+		keep("coredns.yaml", "get", "configmap", "coredns", "-n", "kube-system", "-o", "yaml")
+		keep("dns.log", "logs", "-n", "causeway-system", "-l", "app.kubernetes.io/name=causeway-dns", "--prefix", "--tail=-1")
+		for _, app := range []string{"kube-dns", "kube-proxy"} {
+			keep(app+".log", "logs", "-n", "kube-system", "-l", "k8s-app="+app, "--prefix", "--timestamps", "--tail=-1")
+		}
+		keep("certificates.yaml", "get", "certificates,certificaterequests,issuers", "-A", "-o", "yaml")
+		keep("operator.log", "logs", "-n", "causeway-system", "-l", "app.kubernetes.io/name=causeway-operator", "--prefix", "--tail=-1")
+		keep("store.log", "logs", "-n", "causeway-system", "-l", "app.kubernetes.io/name=causeway-store", "--prefix", "--tail=-1")
+		keep("gateway.log", "logs", "-n", "causeway-system", "-l", "app.kubernetes.io/name=causeway-gateway", "--prefix", "--tail=-1")
+		bundle := filepath.Join(to, "support-bundle.tar.gz") // it has the gateways' tables, which need a port-forward
+		_ = os.Remove(bundle)
+		_, _ = l.Ctl(ctx, cluster, "", "support-bundle", bundle, "--log-lines", "0", "--timeout", "20s")
+		for _, name := range []string{"cert-manager"} {
+			keep(name+".log", "logs", "-n", name, "deployment/"+name, "--tail=500")
+		}
+	}
+	text, _ := run(ctx, nil, "docker", "logs", StoreContainer)
+	_ = os.WriteFile(filepath.Join(dir, "policy-store.log"), []byte(text), 0o644)
+}
+
+// StoreContainer is the policy store's, as docs/guide/helm.md names it.
+const StoreContainer = "causeway-store"
+
+// InstallCertManager brings the prerequisite into every cluster: cert-manager's
+// kinds and its real controllers, without its webhook.
+func (l *Lab) InstallCertManager(ctx context.Context, bin string) error {
+	var group errgroup.Group
+	for _, cluster := range l.cfg.Clusters {
+		group.Go(func() error {
+			if _, err := l.Kubectl(ctx, cluster, "apply", "--server-side", "-f", filepath.Join(bin, "crds", "cert-manager.yaml")); err != nil {
+				return err
+			}
+			if _, err := l.Apply(ctx, cluster, certManager(), "apply", "-f", "-"); err != nil {
+				return err
+			}
+			_, err := l.Kubectl(ctx, cluster, "--namespace", "cert-manager", "rollout", "status", "deployment/cert-manager", "--timeout=90s")
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+func certManager() string {
+	return fmt.Sprintf(`apiVersion: v1
+kind: Namespace
+metadata: {name: cert-manager}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: cert-manager, namespace: cert-manager}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: cert-manager}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}
+subjects: [{kind: ServiceAccount, name: cert-manager, namespace: cert-manager}]
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: cert-manager, namespace: cert-manager}
+spec:
+  selector: {matchLabels: {app: cert-manager}}
+  template:
+    metadata: {labels: {app: cert-manager}}
+    spec:
+      serviceAccountName: cert-manager%s
+        image: %s
+        args: [--namespace=cert-manager]
+`, restricted, tag("cert-manager"))
+}

@@ -2,8 +2,16 @@ package kind
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
+	"time"
+
+	"sigs.k8s.io/yaml"
 )
 
 // nodeAddress is where the other clusters reach a cluster's node.
@@ -77,4 +85,155 @@ metadata: {name: `+name+`}
 spec: {capacity: {storage: 4Gi}, accessModes: [ReadWriteOnce], hostPath: {path: `+dir+`}}
 `, "apply", "-f", "-")
 	return err
+}
+
+// isDefault says whether a cluster has the nodes and the network of Config.KindConfig.
+func (l *Lab) isDefault(cluster string) bool {
+	return l.cfg.Workers[cluster] == 0 && l.cfg.Networks[cluster] == Network{}
+}
+
+// kindConfig writes the file that kind makes a cluster from, and returns its name.
+func (l *Lab) kindConfig(cluster string) (_ string, err error) {
+	text := []byte("{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4}")
+	if l.cfg.KindConfig != "" {
+		if text, err = os.ReadFile(l.cfg.KindConfig); err != nil {
+			return "", err
+		}
+	}
+	var config map[string]json.RawMessage
+	if err := yaml.Unmarshal(text, &config); err != nil {
+		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+	}
+	if config["containerdConfigPatches"], err = withRareStats(config["containerdConfigPatches"]); err != nil {
+		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+	}
+	if !l.isDefault(cluster) {
+		config["nodes"] = []byte(`[{"role": "control-plane"}` + strings.Repeat(`, {"role": "worker"}`, l.cfg.Workers[cluster]) + `]`)
+		if config["networking"], err = l.cfg.Networks[cluster].over(config["networking"]); err != nil {
+			return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+		}
+	}
+	if text, err = yaml.Marshal(config); err != nil {
+		return "", err
+	}
+	file := filepath.Join(l.cfg.Dir, "kind-"+cluster+".yaml")
+	return file, os.WriteFile(file, text, 0o600)
+}
+
+// wire runs Config.Wire, and replaces the pods that got their addresses before it.
+func (l *Lab) wire(ctx context.Context, cluster string) error {
+	if l.isDefault(cluster) || len(l.cfg.Wire) == 0 {
+		return nil
+	}
+	// kind may return before the controller manager has given the nodes their ranges.
+	if _, err := run(ctx, nil, "kubectl", "--kubeconfig", l.kubeconfig(cluster), "wait", "nodes", "--all", "--for=jsonpath={.spec.podCIDR}", "--timeout=2m"); err != nil {
+		return err
+	}
+	if _, err := run(ctx, nil, l.cfg.Wire[0], slices.Concat(l.cfg.Wire[1:], []string{Prefix + cluster})...); err != nil {
+		return err
+	}
+	_, err := run(ctx, nil, "kubectl", "--kubeconfig", l.kubeconfig(cluster), "--namespace", "kube-system", "delete", "pods", "--selector", "k8s-app=kube-dns")
+	return err
+}
+
+// StartPosts is StartLoad with POSTs, which no gateway may send twice, from the cluster's control plane.
+func (l *Lab) StartPosts(ctx context.Context, cluster, name, url string, every time.Duration) (*Load, error) {
+	return l.StartPostsOn(ctx, cluster, Node(cluster), name, url, every)
+}
+
+// StartPostsOn is StartPosts from any node.
+func (l *Lab) StartPostsOn(ctx context.Context, cluster, node, name, url string, every time.Duration) (*Load, error) {
+	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
+        image: %s
+        args: [load, -url, %q, -every, %s, -method, POST, -timeout, 3s]
+      nodeName: %s
+      dnsConfig: {options: [{name: ndots, value: "1"}]}`, small(), tag("app"), url, every, node))
+}
+
+// Destroy deletes one cluster, without a word to what runs in it.
+func (l *Lab) Destroy(ctx context.Context, cluster string) error {
+	_, err := run(ctx, nil, "kind", "delete", "cluster", "--name", Prefix+cluster, "--kubeconfig", l.kubeconfig(cluster))
+	return err
+}
+
+// Rebuild makes an empty cluster in the place of one that Destroy has deleted, with the lab's images and
+// cert-manager. The kubeconfig has it under both the old name and alias.
+func (l *Lab) Rebuild(ctx context.Context, cluster, alias, bin string) error {
+	one := &Lab{cfg: l.cfg, Kubeconfig: l.Kubeconfig}
+	one.cfg.Clusters = []string{cluster}
+	if err := one.cluster(ctx, cluster, false); err != nil {
+		return err
+	}
+	if err := l.merge(ctx); err != nil {
+		return err
+	}
+	name := "kind-" + Prefix + cluster
+	if _, err := run(ctx, nil, "kubectl", "--kubeconfig", l.Kubeconfig, "config", "set-context", alias, "--cluster", name, "--user", name); err != nil {
+		return err
+	}
+	if err := one.Load(ctx, l.archives...); err != nil {
+		return err
+	}
+	return one.InstallCertManager(ctx, bin)
+}
+
+// LoadPublic brings images of a registry into every cluster. It pulls those that the Docker engine lacks.
+func (l *Lab) LoadPublic(ctx context.Context, images ...string) error {
+	for _, image := range images {
+		if _, err := run(ctx, nil, "docker", "image", "inspect", image); err == nil {
+			continue
+		}
+		if _, err := run(ctx, nil, "docker", "pull", image); err != nil {
+			return fmt.Errorf("the Docker engine lacks %s and cannot pull it; give it the image with `docker load`: %w", image, err)
+		}
+	}
+	archive := filepath.Join(l.cfg.Dir, "public.tar")
+	if _, err := run(ctx, nil, "docker", append([]string{"save", "--output", archive}, images...)...); err != nil {
+		return err
+	}
+	return errors.Join(l.Load(ctx, archive), os.Remove(archive))
+}
+
+// lowerControlPlane gives Kubernetes' own processes a small CPU weight. systemd converts it for cgroup v1.
+const lowerControlPlane = `set -e
+for unit in system.slice kubelet.service; do systemctl set-property --runtime $unit CPUWeight=25; done
+for name in kube-apiserver etcd kube-controller kube-scheduler; do
+  pod=$(grep -o -m1 '[^/]*-pod[^/]*\.slice' /proc/$(pgrep -o $name)/cgroup)
+  systemctl set-property --runtime $pod CPUWeight=2
+done`
+
+// raiseKubeProxy takes kube-proxy out of the class BestEffort, in which it waits minutes for saturated cores, and
+// Services keep their old endpoints meanwhile. The request is small, because tests need the node's CPU for their pods.
+// Since Kubernetes 1.36 the kubelet reports a pod's real weight in status.resources, and the scheduler counts that as
+// its request. There the weight is not raised further, which would take a whole core from the node.
+const raiseKubeProxy = `set -e
+kubectl --namespace kube-system set resources daemonset/kube-proxy --requests cpu=10m
+kubectl --namespace kube-system rollout status daemonset/kube-proxy --timeout=3m
+reported=$(kubectl --namespace kube-system get pods --selector k8s-app=kube-proxy --output 'jsonpath={.items[*].status.resources}')
+if [ -z "$reported" ]; then
+  systemctl set-property --runtime $(grep -o -m1 '[^/]*-pod[^/]*\.slice' /proc/$(pgrep -n kube-proxy)/cgroup) CPUWeight=100
+fi
+`
+
+// favourWorkloads lets a node's pods run before its control plane. In a real cluster that has cores of its own. Here
+// three of them share the gateways' cores, and a request would wait behind the status writes that a failover causes.
+func (l *Lab) favourWorkloads(ctx context.Context, cluster string) error {
+	_, err := l.Exec(ctx, cluster, "sh", "-c", raiseKubeProxy+lowerControlPlane)
+	return err
+}
+
+// rareStats stops containerd from asking every container for its statistics once a second, which no test reads. On three
+// clusters that takes a third of a core. A containerd without this setting ignores it.
+const rareStats = `[plugins."io.containerd.cri.v1.runtime"]
+stats_collect_period = "1m"`
+
+// withRareStats returns kind's section "containerdConfigPatches", which may be empty, with rareStats before the others.
+func withRareStats(section json.RawMessage) (json.RawMessage, error) {
+	var patches []string
+	if len(section) > 0 {
+		if err := json.Unmarshal(section, &patches); err != nil {
+			return nil, err
+		}
+	}
+	return json.Marshal(append([]string{rareStats}, patches...))
 }

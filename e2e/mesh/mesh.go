@@ -1,16 +1,21 @@
 package mesh
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/causeway-mesh/causeway/config"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
@@ -255,3 +260,109 @@ func writeFiles(dir string, files map[string][]byte) error {
 	}
 	return nil
 }
+
+// Ctl runs causewayctl inside a cluster's site, as its administrator, and returns all that it prints.
+func (m *Mesh) Ctl(ctx context.Context, c *testbed.Cluster, args ...string) (string, error) {
+	return m.CtlAs(ctx, c, testbed.Admin(), args...)
+}
+
+// CtlAs is Ctl for any user.
+func (m *Mesh) CtlAs(ctx context.Context, c *testbed.Cluster, user testbed.Identity, args ...string) (string, error) {
+	kubeconfig, err := c.Kubeconfig(user)
+	if err != nil {
+		return "", err
+	}
+	var out bytes.Buffer
+	cmd := exec.CommandContext(ctx, filepath.Join(m.bin, "causewayctl"), append(args, "--kubeconfig", kubeconfig)...) //nolint:gosec // our own binary
+	cmd.Stdout, cmd.Stderr = &out, &out
+	if err := c.Site.Start(cmd); err != nil {
+		return "", err
+	}
+	if m.World.OnCommand != nil {
+		m.World.OnCommand(cmd.Process.Pid)
+	}
+	err = cmd.Wait()
+	return out.String(), err
+}
+
+// ForwardConsole passes each connection of l to the console of a cluster's leading operator, until l
+// is closed. It stands in for `causewayctl console`, whose port-forward needs a kubelet.
+func (m *Mesh) ForwardConsole(l net.Listener, c *testbed.Cluster) {
+	testbed.Forward(l, func(ctx context.Context) (net.Conn, error) {
+		lease, err := c.Client().CoordinationV1().Leases(Namespace).Get(ctx, "causeway-operator", metav1.GetOptions{})
+		if err != nil {
+			return nil, fmt.Errorf("finding the leader of %s: %w", c.Name, err)
+		}
+		for n := 1; n <= m.replicas(); n++ {
+			if holder := lease.Spec.HolderIdentity; holder != nil && strings.HasPrefix(*holder, operatorName(n)+"_") {
+				return c.Site.Dial(ctx, "tcp", at(c.Site.OperatorAddr(n), consolePort))
+			}
+		}
+		return nil, fmt.Errorf("no operator of %s leads", c.Name)
+	})
+}
+
+// Root returns a copy of the federation's root CA, whose Validity the caller may change.
+func (m *Mesh) Root() *pki.Authority {
+	root := *m.root
+	return &root
+}
+
+// ApplyShop applies the sample shop.yaml without its appProtocol: the demo and most tests are about TCP connections.
+func (m *Mesh) ApplyShop(ctx context.Context, c *testbed.Cluster) error {
+	data, err := fs.ReadFile(config.Files, "samples/shop.yaml")
+	if err != nil {
+		return err
+	}
+	return c.Apply(ctx, regexp.MustCompile(`(?m)^ +appProtocol:.*\n`).ReplaceAllString(string(data), ""))
+}
+
+// StartShop starts two ready pods of shop/checkout in each of the named clusters.
+func (m *Mesh) StartShop(ctx context.Context, clusters ...string) error {
+	for _, name := range clusters {
+		c := m.World.Clusters[name]
+		for n := 1; n <= 2; n++ {
+			pod, err := c.StartPod(ctx, testbed.PodSpec{
+				Namespace: "shop", Name: fmt.Sprintf("checkout-%d", n), Labels: map[string]string{"app": "checkout"},
+				Addr: c.Site.PodAddr(n), Ports: map[string]uint16{"http": 8080},
+			})
+			if err != nil {
+				return err
+			}
+			m.Shop[name] = append(m.Shop[name], pod)
+			if err := pod.AwaitReady(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Processes are Causeway's own, by name.
+func (m *Mesh) Processes() []*testbed.Process {
+	var out []*testbed.Process
+	for _, pods := range []map[string][]*testbed.Pod{m.Operators, m.Gateways} {
+		for _, list := range pods {
+			for _, p := range list {
+				out = append(out, p.Process)
+			}
+		}
+	}
+	out = append(out, m.StoreMembers...)
+	slices.SortFunc(out, func(a, b *testbed.Process) int {
+		switch {
+		case a.Name < b.Name:
+			return -1
+		case a.Name > b.Name:
+			return 1
+		}
+		return 0
+	})
+	return out
+}
+
+// consolePort is on each operator's own address, because the operators of a site share its loopback.
+const consolePort = 8082
+
+// ConsoleAddr is where an operator serves the console, within its site.
+func ConsoleAddr(operator *testbed.Pod) string { return at(operator.Spec.Addr, consolePort) }

@@ -3,7 +3,6 @@ package testbed
 import (
 	"crypto/rand"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 
@@ -64,35 +63,6 @@ func writeKubeconfig(cfg *clientcmdapi.Config, path string) error {
 		return err
 	}
 	return os.Rename(fresh, path)
-}
-
-// MergedKubeconfig is the path of the kubeconfig with one context per cluster, named
-// as the cluster, for use on the host. It exists once Start has returned, if Enter was
-// given listeners named as the clusters; the current context is the first cluster's.
-func (w *World) MergedKubeconfig() string { return filepath.Join(w.Dir, "kubeconfig") }
-
-func (w *World) writeMergedKubeconfig() error {
-	merged := clientcmdapi.NewConfig()
-	for _, cc := range w.cfg.Clusters {
-		l, ok := w.host.Listeners[cc.Name]
-		if !ok {
-			continue
-		}
-		c := w.Clusters[cc.Name]
-		cfg, err := c.kubeconfig(Admin(), "https://"+localhost(l))
-		if err != nil {
-			return err
-		}
-		merged.Clusters[c.Name], merged.AuthInfos[c.Name], merged.Contexts[c.Name] = cfg.Clusters[c.Name], cfg.AuthInfos[c.Name], cfg.Contexts[c.Name]
-		if merged.CurrentContext == "" {
-			merged.CurrentContext = c.Name
-		}
-	}
-	return writeKubeconfig(merged, w.MergedKubeconfig())
-}
-
-func localhost(l net.Listener) string {
-	return fmt.Sprintf("127.0.0.1:%d", l.Addr().(*net.TCPAddr).Port)
 }
 
 func writePrivate(path string, b []byte) error { return os.WriteFile(path, b, 0o600) }

@@ -255,3 +255,11 @@ func podMain() int {
 	fmt.Fprintln(os.Stderr, server.ListenAndServe())
 	return 1
 }
+
+// MountSecret makes the directory; Run follows the Secret, which need not exist yet.
+func (c *Cluster) MountSecret(namespace, name, dir string) (*SecretMount, error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	return &SecretMount{Dir: dir, cluster: c, namespace: namespace, name: name, first: make(chan struct{})}, nil
+}

@@ -32,14 +32,6 @@ type SecretMount struct {
 	once  sync.Once
 }
 
-// MountSecret makes the directory; Run follows the Secret, which need not exist yet.
-func (c *Cluster) MountSecret(namespace, name, dir string) (*SecretMount, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	return &SecretMount{Dir: dir, cluster: c, namespace: namespace, name: name, first: make(chan struct{})}, nil
-}
-
 // Mounted is closed when the Secret has been projected for the first time.
 func (m *SecretMount) Mounted() <-chan struct{} { return m.first }
 

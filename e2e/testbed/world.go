@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/e2e/wan/netns"
@@ -275,4 +276,33 @@ func (w *World) Start(ctx context.Context) error {
 		return err
 	}
 	return w.writeMergedKubeconfig()
+}
+
+// MergedKubeconfig is the path of the kubeconfig with one context per cluster, named
+// as the cluster, for use on the host. It exists once Start has returned, if Enter was
+// given listeners named as the clusters; the current context is the first cluster's.
+func (w *World) MergedKubeconfig() string { return filepath.Join(w.Dir, "kubeconfig") }
+
+func (w *World) writeMergedKubeconfig() error {
+	merged := clientcmdapi.NewConfig()
+	for _, cc := range w.cfg.Clusters {
+		l, ok := w.host.Listeners[cc.Name]
+		if !ok {
+			continue
+		}
+		c := w.Clusters[cc.Name]
+		cfg, err := c.kubeconfig(Admin(), "https://"+localhost(l))
+		if err != nil {
+			return err
+		}
+		merged.Clusters[c.Name], merged.AuthInfos[c.Name], merged.Contexts[c.Name] = cfg.Clusters[c.Name], cfg.AuthInfos[c.Name], cfg.Contexts[c.Name]
+		if merged.CurrentContext == "" {
+			merged.CurrentContext = c.Name
+		}
+	}
+	return writeKubeconfig(merged, w.MergedKubeconfig())
+}
+
+func localhost(l net.Listener) string {
+	return fmt.Sprintf("127.0.0.1:%d", l.Addr().(*net.TCPAddr).Port)
 }
