@@ -139,7 +139,7 @@ chart-test: prerequisites ## only the tests of the Helm chart, the kustomize bas
 	cd hack/packaging && go test -count=1 -timeout 5m ./... # what they read lies outside the module: no cache
 
 .PHONY: lint
-lint: prerequisites ## gofmt, go vet, and golangci-lint on the files added since the first release
+lint: prerequisites ## gofmt, go vet, and golangci-lint on all files but those of the first release (hack/unlinted)
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "not gofmt-ed:"; echo "$$out"; exit 1; }
 	go vet ./... && go vet -tags e2ekind ./e2e/kind/... && go vet -tags bench ./... && go vet -C hack/packaging ./...
 	@hack/lint-test.sh

@@ -21,7 +21,7 @@ git init --quiet
 printf 'module example.org/scratch\n\ngo 1.27\n' >go.mod
 unused p/old.go
 commit released
-echo "$(git rev-parse HEAD) 0.1.0" >hack/releases
+echo p/old.go >hack/unlinted
 unused p/committed.go
 commit later
 unused p/untracked_test.go

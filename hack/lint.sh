@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Runs the pinned golangci-lint on the Go files that were added since the first commit in hack/releases, committed or not,
+# Runs the pinned golangci-lint on the Go files that hack/unlinted does not list, committed or not,
 # in every module of the repository. Only their packages are loaded, with the build tags that those files ask for.
 #   hack/lint.sh [DIR…]   only the files under these directories, named from the repository's root
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 root=$PWD
-read -r base _ <hack/releases
-git cat-file -e "$base^{commit}" 2>/dev/null || { echo "hack/releases names $base, which this clone does not have: run git fetch --unshallow" >&2; exit 1; }
+while read -r file; do
+  [[ $file == '#'* || -f $file ]] || { echo "hack/unlinted lists $file, which does not exist: correct or delete that line" >&2; exit 1; }
+done <hack/unlinted
 dirs=("${@%/...}")
 for dir in "${dirs[@]}"; do
   [ -d "$dir" ] || { echo "hack/lint.sh: $dir is no directory: name one from the repository's root, such as gateway/egress" >&2; exit 2; }
@@ -32,10 +33,10 @@ keep_facts() {
   "$root/hack/cache.sh" put lint-facts "$version" "$tmp" facts.tar
 }
 
-added=$(git diff --name-only --find-renames --diff-filter=A "$base" -- "${dirs[@]}" && git ls-files --others --exclude-standard -- "${dirs[@]}")
+added=$(git ls-files --cached --others --exclude-standard -- "${dirs[@]}" | { grep -vxFf hack/unlinted || true; })
 declare -A files=() # by module, relative to it
 while read -r file; do
-  [[ $file == *.go && $file != */testdata/* ]] || continue
+  [[ -f $file && $file == *.go && $file != */testdata/* ]] || continue
   ! grep -qE '^//go:build (tools|ignore)$' "$file" || continue
   module=$(dirname "$file")
   until [ -f "$module/go.mod" ]; do module=$(dirname "$module"); done
