@@ -141,7 +141,7 @@ chart-test: prerequisites ## only the tests of the Helm chart, the kustomize bas
 .PHONY: lint
 lint: prerequisites ## gofmt, go vet, and golangci-lint on all files but those of the first release (hack/unlinted)
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "not gofmt-ed:"; echo "$$out"; exit 1; }
-	go vet ./... && go vet -tags e2ekind ./e2e/kind/... && go vet -tags bench ./... && go vet -C hack/packaging ./...
+	go vet ./... && go vet -tags e2ekind ./e2e/kind/... && go vet -tags bench,meshes ./... && go vet -C hack/packaging ./...
 	@hack/lint-test.sh
 	hack/lint.sh
 
@@ -358,6 +358,11 @@ fuzz: ## run each fuzz target for FUZZTIME= (20s, or a count such as 10000000x);
 h2spec: build ## check a pair of gateways with h2spec, the conformance suite of HTTP/2
 	@hack/build.sh --h2spec
 	@go test -tags bench -count=1 -v ./e2e/gatewaybench -run '^TestH2Spec$$' -args -gateway "$(BIN)/causeway-gateway" -h2spec "$(BIN)/h2spec"
+
+.PHONY: e2e-meshes
+e2e-meshes: preflight assets build ## the endpoints that a real istiod, and Linkerd's rules, give the callers of bound and imported Services
+	@hack/build.sh --istio
+	@go test -tags meshes -count=1 -v -timeout 20m ./e2e/mesh -run '^TestOtherMeshes$$'
 
 .PHONY: e2e-arm64
 e2e-arm64: preflight assets ## one failover with the arm64 programs, under qemu-user-static

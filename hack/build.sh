@@ -11,6 +11,7 @@
 #   --lint, --vulncheck, --h2spec   golangci-lint, govulncheck or h2spec, and nothing else
 #   --otlp   the OpenTelemetry Collector's OTLP receiver, and nothing else; conda-forge has no server that speaks OTLP
 #   --gitops   Flux's applier and cert-manager's webhook, and nothing else
+#   --istio   istiod, its CRDs and a client that prints the endpoints which it serves, and nothing else
 #   FROM_SOURCE=1   takes nothing prebuilt, and replaces what was
 #   BIN=<dir>   where to put it all (default: bin/ beside hack/)
 set -euo pipefail
@@ -19,9 +20,9 @@ ROOT=$(dirname "$HACK")
 BIN=${BIN:-$ROOT/bin}
 ASSETS=${KUBEBUILDER_ASSETS:-}
 case ${1:-} in
-  '' | --lint | --vulncheck | --otlp | --h2spec | --gitops) PACKAGING= ;;
+  '' | --lint | --vulncheck | --otlp | --h2spec | --gitops | --istio) PACKAGING= ;;
   --packaging) PACKAGING=1 ;;
-  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --vulncheck, --otlp, --h2spec, --gitops or none" >&2; exit 2 ;;
+  *) echo "hack/build.sh: unknown argument $1; give --packaging, --lint, --vulncheck, --otlp, --h2spec, --gitops, --istio or none" >&2; exit 2 ;;
 esac
 # shellcheck source=hack/versions.env
 . "$HACK/versions.env"
@@ -141,6 +142,14 @@ case ${1:-} in
     want fluxsync "$FLUX_SSA_VERSION" fluxsync . "-s -w" 2
     want cert-manager-webhook "$CERT_MANAGER_VERSION" webhook . "-s -w" 2
     build_queue
+    exit ;;
+  --istio)
+    # Istio's own build has this tag. The tests need no optimized code, which would take much longer to compile.
+    export GOFLAGS="${GOFLAGS:-} -tags=disable_pgv '-gcflags=istio.io/...=-N -l -dwarf=false' '-gcflags=github.com/envoyproxy/...=-N -l -dwarf=false'"
+    want istiod "$ISTIO_VERSION" istio istio.io/istio/pilot/cmd/pilot-discovery "-s -w" 6
+    want xds-endpoints "$ISTIO_VERSION" istio . "-s -w" 1
+    build_queue
+    crds istio "$ISTIO_VERSION" "$HACK/istio" istio.io/istio manifests/charts/base/files crd-all.gen.yaml
     exit ;;
   --vulncheck)
     want govulncheck "$GOVULNCHECK_VERSION" vulncheck golang.org/x/vuln/cmd/govulncheck "-s -w" 1

@@ -22,6 +22,7 @@ check otlp go.opentelemetry.io/collector/receiver/otlpreceiver "$OTEL_COLLECTOR_
 check packaging helm.sh/helm/v3 "$HELM_VERSION"
 check lint github.com/golangci/golangci-lint/v2 "$GOLANGCI_LINT_VERSION"
 check h2spec github.com/summerwind/h2spec "$H2SPEC_VERSION"
+check istio istio.io/istio "$ISTIO_VERSION"
 check vulncheck golang.org/x/vuln "$GOVULNCHECK_VERSION"
 # Every staging module must be replaced by the version that goes with the Kubernetes version.
 while read -r module version; do
