@@ -50,7 +50,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # lint, compat and the upgrade tests read earlier releases
+          fetch-depth: 0 # compat and the upgrade tests read earlier releases
           persist-credentials: false
       - uses: ./.github/actions/setup
       - if: contains(matrix.suite.needs, 'docker')
