@@ -46,7 +46,7 @@ waiting_first = $(filter $(WAITING),$1) $(filter-out $(WAITING),$1)
 # These spend minutes waiting for the API server, and Helm is too slow under the race detector.
 INSTALLER := $(PKG)/cmd/internal/install $(PKG)/cmd/internal/storegrow
 # The race detector has nothing of theirs to find in these tests, and needs minutes for their operators, key derivation and worlds.
-SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind) $(PKG)/federation/internal/regret
+SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind) $(PKG)/federation/dataplane/degraded/regret
 SIM_TARGETS := ^Test(Worlds|BrokenMergesAreCaught)$$
 # SHORT=1 runs these without the race detector. Most of them start whole gateways, engines or servers, which it starves on slow cores.
 UNRACED_IF_SHORT := $(addprefix $(PKG)/,apis/% cmd/internal/% cmd/causewayctl controllers/% e2e/% gateway) \
@@ -165,7 +165,7 @@ verify: ## check that generated files, go.mod and pinned versions are up to date
 	hack/verify-versions.sh
 	go mod tidy -diff
 	hack/generate.sh
-	@git diff --exit-code -- apis config docs/reference federation/routefeed federation/callerfeed || { echo "generated files are out of date: run make generate and commit" >&2; exit 1; }
+	@git diff --exit-code -- apis config docs/reference federation/dataplane/routefeed federation/dataplane/callerfeed || { echo "generated files are out of date: run make generate and commit" >&2; exit 1; }
 
 ##@ Other long suites that CI runs (.ci/run)
 

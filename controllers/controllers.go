@@ -47,7 +47,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/hostdial"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 

@@ -21,7 +21,7 @@ var (
 
 func TestAPIPageHasExactlyTheOperatorsRoutes(t *testing.T) {
 	var registered, documented []string
-	for _, m := range matchesInPackages(t, registeredRoute, "cmd/causeway-operator", "federation/adminapi", "federation/console") {
+	for _, m := range matchesInPackages(t, registeredRoute, "cmd/causeway-operator", "federation/adminapi", "federation/adminapi/console") {
 		route := m[1]
 		if route == "" {
 			route = strings.ToUpper(m[2]) + " " + m[3]
@@ -46,7 +46,7 @@ func TestAPIPageHasExactlyTheOperatorsRoutes(t *testing.T) {
 // A field counts as documented if the page names it anywhere.
 func TestAPIPageNamesEveryField(t *testing.T) {
 	page := strings.ReplaceAll(readText(t, apiPage), "[]`", "`")
-	for _, m := range matchesInPackages(t, jsonField, "federation/explain", "federation/console") {
+	for _, m := range matchesInPackages(t, jsonField, "federation/explain", "federation/adminapi/console") {
 		if !strings.Contains(page, "`"+m[1]+"`") {
 			t.Errorf("%s lacks the field `%s`", apiPage, m[1])
 		}

@@ -3,8 +3,8 @@
 // never be taken for a region, nor a service for one of its ports.
 //
 // It owns names and small values. It leaves to others everything that acts:
-// what a health record is worth is federation/liveness's to say, where traffic
-// goes federation/routing's.
+// what a health record is worth is federation/decide/liveness's to say, where traffic
+// goes federation/decide/routing's.
 //
 // All types are plain values, safe to copy and to share between goroutines as
 // long as nobody changes a map or slice that somebody else can see.

@@ -155,7 +155,7 @@ const (
 type Verdict struct {
 	Kind VerdictKind
 	// Reason is the cause in one CamelCase word, for metrics and programs; the words are
-	// listed in federation/liveness.
+	// listed in federation/decide/liveness.
 	Reason string
 	// Cause says in one sentence which witnesses led to it.
 	Cause string

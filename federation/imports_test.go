@@ -46,7 +46,7 @@ func ours(path string) bool {
 var impure = both(under("net", "os", "context", "sync", "math/rand", "log"), not(under("net/netip")))
 
 // forGateways are the packages of federation/* that a gateway may depend on: no solver is among them.
-var forGateways = under("federation/access", "federation/audit", "federation/backoff", "federation/callerfeed", "federation/degraded", "federation/exposition", "federation/hostdial", "federation/httprule", "federation/identity", "federation/internal/stat", "federation/routefeed", "federation/sever", "federation/table", "federation/version")
+var forGateways = under("federation/dataplane/access", "internal/audit", "internal/backoff", "federation/dataplane/callerfeed", "federation/dataplane/degraded", "internal/exposition", "internal/hostdial", "federation/dataplane/httprule", "federation/trust/identity", "federation/dataplane/stat", "federation/dataplane/routefeed", "federation/dataplane/sever", "federation/dataplane/table", "federation/version")
 
 func notForGateways(path string) bool {
 	return strings.HasPrefix(path, "federation/") && !forGateways(path)
@@ -60,14 +60,14 @@ var rules = []rule{
 	{"gateway imports neither controllers nor Kubernetes clients", under("gateway"), under("controllers", "cmd", "apis", "e2e", "internal", "k8s.io", "sigs.k8s.io")},
 	{"what the gateway imports of federation/* stays among these", forGateways, notForGateways},
 	{"the gateway imports nothing else of federation/*", under("gateway", "cmd/causeway-gateway"), notForGateways},
-	{"the engine judges only through the shared step", under("federation/engine"), under("federation/liveness")},
+	{"the engine judges only through the shared step", under("federation/engine"), under("federation/decide/liveness")},
 	{"apis imports nothing of ours", under("apis"), ours},
 	{"controllers import neither gateway nor cmd", under("controllers"), under("gateway", "cmd", "e2e")},
 	{"nothing but e2e imports e2e", both(ours, not(under("e2e"))), under("e2e")},
-	{"the routing core is pure", under("federation/access", "federation/degraded", "federation/httprule", "federation/routing", "federation/liveness", "federation/plan", "federation/rollout", "federation/table", "federation/reconcile", "federation/internal/stat"), impure},
+	{"the routing core is pure", under("federation/dataplane/access", "federation/dataplane/degraded", "federation/dataplane/httprule", "federation/decide/routing", "federation/decide/liveness", "federation/decide/plan", "federation/decide/rollout", "federation/dataplane/table", "federation/reconcile", "federation/dataplane/stat"), impure},
 	{"the health log is apart from the network", under("federation/gossip/internal/healthlog"), under("net", "github.com/hashicorp/memberlist")},
 	{"the admin API needs no Kubernetes client", under("federation/adminapi"), under("k8s.io", "sigs.k8s.io")},
-	{"federation/rollout imports only federation", under("federation/rollout"), func(p string) bool { return p != "federation" && (ours(p) || strings.Contains(p, ".")) }},
+	{"federation/decide/rollout imports only federation", under("federation/decide/rollout"), func(p string) bool { return p != "federation" && (ours(p) || strings.Contains(p, ".")) }},
 	{"memberlist only in federation/gossip", not(under("federation/gossip")), under("github.com/hashicorp/memberlist")},
 	{"Helm only in cmd/internal/release", not(under("cmd/internal/release")), under("helm.sh")},
 	{"etcd only in federation/policystore", not(under("federation/policystore", "e2e/internal/stateful")), under("go.etcd.io/etcd")}, // the latter is a user's application
@@ -117,21 +117,21 @@ func TestImportsPointOneWay(t *testing.T) {
 // The test of the test: each rule finds a breach made for it.
 func TestImportRulesFindABreach(t *testing.T) {
 	for of, imported := range map[string]string{
-		"federation":                           "federation/routing",
+		"federation":                           "federation/decide/routing",
 		"federation/engine":                    "controllers/export",
 		"gateway/egress":                       "k8s.io/client-go/kubernetes",
-		"gateway/ingress":                      "federation/routing",
-		"federation/routefeed":                 "federation/routing",
-		"federation/engine/x":                  "federation/liveness",
+		"gateway/ingress":                      "federation/decide/routing",
+		"federation/dataplane/routefeed":       "federation/decide/routing",
+		"federation/engine/x":                  "federation/decide/liveness",
 		"federation/reconcile":                 "context",
 		"federation/gossip/internal/healthlog": "github.com/hashicorp/memberlist",
 		"federation/adminapi":                  "k8s.io/client-go/rest",
 		"apis/federation":                      "federation",
 		"controllers/export":                   "gateway/tunnel",
 		"cmd/causewayctl":                      "e2e/testbed",
-		"federation/routing":                   "net",
-		"federation/liveness":                  "github.com/hashicorp/memberlist",
-		"federation/rollout":                   "federation/routing",
+		"federation/decide/routing":            "net",
+		"federation/decide/liveness":           "github.com/hashicorp/memberlist",
+		"federation/decide/rollout":            "federation/decide/routing",
 		"controllers/federation":               "go.etcd.io/etcd/client/v3",
 		"cmd/internal/install":                 "helm.sh/helm/v4/pkg/action",
 		"e2e/mesh":                             "sigs.k8s.io/controller-runtime/pkg/client",

@@ -21,7 +21,7 @@ func (p PolicyID) String() string {
 
 // Policy is a RoutingPolicy as the policy store holds it: its newest version, and what it
 // takes to fall back to earlier ones. Which version is in force in a cluster is said by
-// federation/rollout.
+// federation/decide/rollout.
 type Policy struct {
 	ID PolicyID
 	PolicyVersion
@@ -183,7 +183,7 @@ const (
 )
 
 // Spill says when, and how fast, traffic leaves a target that can no longer take all of it,
-// and comes back. Zero fields are the defaults of federation/routing.
+// and comes back. Zero fields are the defaults of federation/decide/routing.
 type Spill struct {
 	// Threshold is the ready part of a target's endpoints, in thousandths, that takes all of
 	// its traffic; with less ready it keeps the part ready/Threshold and the rest moves on.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 const refusalsTotal = "causeway_gateway_access_refusals_total"

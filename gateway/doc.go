@@ -6,7 +6,7 @@
 // internal/rules, the end of what that forbids to internal/sweep, the planning of paths to internal/peers, the
 // frames and probes to gateway/tunnel, the order of tries to gateway/balance,
 // admission to gateway/ingress, and where tables come from to
-// federation/routefeed.
+// federation/dataplane/routefeed.
 //
 // Run is called once; Ready, Table and Paths may be used from any goroutine.
 //

@@ -15,11 +15,10 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/callerfeed"
-	"github.com/causeway-mesh/causeway/federation/hostdial"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/routefeed"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/gateway/egress"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
@@ -35,6 +34,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // Gateway is one replica. See the package comment.

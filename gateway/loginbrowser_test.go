@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 var withBrowser = flag.Bool("browser", false, "run the test that needs chromium and nginx")

@@ -3,9 +3,9 @@ package gateway_test
 import (
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
-	"github.com/causeway-mesh/causeway/federation/liveness"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/liveness"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 func TestAnOutboundOnlyClusterKeepsItsPlaceInTheOrderWhileItsHeartbeatsArrive(t *testing.T) {

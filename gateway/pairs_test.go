@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 func TestAPoolThatOpensBeforeItsPodIsReadyCountsForItsService(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/hostdial"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/gateway"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // Only the proxy knows the peer's name, and only the consumer dials.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // databasePod answers each byte with its name, unless a writer holds stall. It never answers a question mark.

@@ -20,7 +20,7 @@ import (
 	"github.com/lib/pq"
 	"golang.org/x/time/rate"
 
-	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway"
 )
 

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // sessionPod names itself, sets a cookie of its own, and answers 503 to the path in refuses.

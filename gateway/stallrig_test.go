@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/gateway"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // Clients, gateways and pods share this process. When it stalls for a second, healthy pods really do answer late, and

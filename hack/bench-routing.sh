@@ -12,7 +12,7 @@ lines() { grep -E '^([a-z_0-9]+ [0-9.e-]+ [a-z%]+|(--- )?FAIL.*|panic.*)$'; }
 
 go test -tags bench -c -o "$tmp/balance.test" ./gateway/balance
 "$tmp/balance.test" -test.run '^TestBench(Pick|Swap)$' | lines
-go test -tags bench -count=1 -v -timeout 30m ./federation/routing -run '^TestBench' | lines
+go test -tags bench -count=1 -v -timeout 30m ./federation/decide/routing -run '^TestBench' | lines
 
 # instructions COMMAND...: of 200,000 picks, without those of the program around them.
 count() {

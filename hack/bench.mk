@@ -19,7 +19,7 @@ bench-failover: build proxies ## failover time that clients see, compared with h
 # Virtual time. FLAGS= goes to the test (-first-seed 0 -worlds 500 -each).
 .PHONY: bench-regret
 bench-regret: prerequisites ## compare the moves away from degraded clusters with staying, and with the best split, in 2,000 generated worlds
-	@go test -tags bench -count=1 -v -timeout 30m ./federation/internal/regret -run '^TestBenchRegret$$' -args $(FLAGS)
+	@go test -tags bench -count=1 -v -timeout 30m ./federation/dataplane/degraded/regret -run '^TestBenchRegret$$' -args $(FLAGS)
 
 # Three process clusters. FLAGS= goes to the test (-drill-seed 2 -drill-cases 96); RUN= is verdicts, moves or load.
 .PHONY: bench-drills

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Copies the console's JavaScript libraries from npm, unchanged, into federation/console/web/third_party,
+# Copies the console's JavaScript libraries from npm, unchanged, into federation/adminapi/console/web/third_party,
 # and records their checksums, which a test compares. To verify them, run this and look at `git status`.
 # To update one, change its version here first. It needs npm, which checks each package's integrity.
 set -euo pipefail
 
-target=$(cd "$(dirname "$0")/.." && pwd)/federation/console/web/third_party
+target=$(cd "$(dirname "$0")/.." && pwd)/federation/adminapi/console/web/third_party
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"

@@ -32,10 +32,10 @@ done
 if command -v protoc >/dev/null; then
 	build protoc-gen-go google.golang.org/protobuf/cmd/protoc-gen-go
 	build protoc-gen-go-grpc google.golang.org/grpc/cmd/protoc-gen-go-grpc
-	feed=federation/routefeed
+	feed=federation/dataplane/routefeed
 	PATH="$bin:$PATH" protoc -I "$feed" --go_out="$feed" --go_opt=paths=source_relative \
 		--go-grpc_out="$feed" --go-grpc_opt=paths=source_relative feedpb/feed.proto
-	feed=federation/callerfeed
+	feed=federation/dataplane/callerfeed
 	PATH="$bin:$PATH" protoc -I "$feed" --go_out="$feed" --go_opt=paths=source_relative \
 		--go-grpc_out="$feed" --go-grpc_opt=paths=source_relative callerpb/callers.proto
 else

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/causeway-mesh/causeway/federation/console"
+	"github.com/causeway-mesh/causeway/federation/adminapi/console"
 )
 
 const (

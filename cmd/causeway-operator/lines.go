@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/hostdial"
-	"github.com/causeway-mesh/causeway/federation/sever"
+	"github.com/causeway-mesh/causeway/federation/dataplane/sever"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // lines are the operator's ways to its control plane, which drills may cut.

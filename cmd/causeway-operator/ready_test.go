@@ -22,8 +22,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/controllers/callers"
-	"github.com/causeway-mesh/causeway/federation/callerfeed"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 const callerAddress = "10.0.0.1"

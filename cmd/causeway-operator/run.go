@@ -26,13 +26,13 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/memory"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/callerfeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/hostdial"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/routefeed"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // storeWriteInterval keeps an object that a controller edits without a pause to a few percent of the store's default quota.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 const validityUsage = "lifetime of new certificates, at least 1h and at most that of their CA (default: until the CA expires; 90 days for a new CA)"

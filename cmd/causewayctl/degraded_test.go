@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	routetable "github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	routetable "github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestExplainAndStatusShowADegradedClusterWithItsEvidence(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/jointoken"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 func TestATokenIsReadFromAFileOrStandardInputAndNeverPrinted(t *testing.T) {

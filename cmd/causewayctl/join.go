@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 func joinCommand(f *flags) *cobra.Command {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 func TestTheLastLineCountsWhatIsOverCapacityOrUnknown(t *testing.T) {

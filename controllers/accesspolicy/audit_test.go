@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 func TestEachOutcomeOfAPolicyHasOneAuditRecord(t *testing.T) {

@@ -20,10 +20,10 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/join"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/federation/trust/join"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // ownFederation shows an author its own MeshFederation.

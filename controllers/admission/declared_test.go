@@ -10,9 +10,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/charter"
 	"github.com/causeway-mesh/causeway/controllers/internal/inforce"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/join"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/trust/join"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 // declare puts an entry for eu-west with a new secret in force, and returns what its cluster would present.

@@ -2,7 +2,7 @@
 // of clusters that have left.
 //
 // It owns the decision whom to admit, and this cluster's admissions in the policy store. It leaves
-// the connection to federation/join, the records to controllers/tokenstore, store users to
+// the connection to federation/trust/join, the records to controllers/tokenstore, store users to
 // controllers/builtinstore, and whether an admission is believed to each reader's engine.
 //
 // Reconcile runs on every replica, and writes only on the leader. Any goroutine may call Live and

@@ -14,10 +14,10 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/tokenstore"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/join"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/join"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 // reservation is how long a redeemed token keeps its name from other clusters' tokens while its own

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // The errors of Enrol that trying again does not mend.

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rotation"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 
 const (

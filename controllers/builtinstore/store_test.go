@@ -15,9 +15,9 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 func TestAnEnrolledClusterIsItselfAndNothingMore(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	core "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 
-	"github.com/causeway-mesh/causeway/federation/callerfeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"
 )
 
 // Feed gives the publisher the pods of the cluster behind config whenever gateways subscribe, until

@@ -2,7 +2,7 @@
 // account has which address.
 //
 // It owns the watch, the proof that the watch is current, and the rule which pod an address
-// identifies. It leaves the lease and the gateways to federation/callerfeed. It is no controller: it
+// identifies. It leaves the lease and the gateways to federation/dataplane/callerfeed. It is no controller: it
 // runs on every replica and writes nothing. It uses no informer, because an informer cannot say
 // how stale it is.
 //

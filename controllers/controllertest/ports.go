@@ -6,7 +6,7 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // reservePorts gives etcd and the API server reserved ports. envtest would find free ones by listening

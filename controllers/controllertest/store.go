@@ -22,8 +22,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
 	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/polltest"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // Federation is the name of the one that the tests' clusters are members of.

@@ -1,7 +1,7 @@
 // Package drain carries Drains to the federation, and ends them when their time is over.
 //
 // It owns the status of Drain and its finalizer. What a drain does to routing is
-// federation/routing's, what it would move federation/plan's.
+// federation/decide/routing's, what it would move federation/decide/plan's.
 //
 // Reconcile is called by controller-runtime's workers, on the leader only.
 //
@@ -30,9 +30,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/internal/publish"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/decide/plan"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // KeptFor is how long a drain that has ended stays, for those who ask what happened.

@@ -2,7 +2,7 @@
 // of them.
 //
 // It owns the status of FailoverDrill, its finalizer, and when a drill is wanted: a new
-// spec, a time of its schedule, or a person's word. How a run goes on is federation/drill's.
+// spec, a time of its schedule, or a person's word. How a run goes on is federation/decide/drill's.
 //
 // Reconcile is called by controller-runtime's workers, on the leader only.
 //

@@ -11,7 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/drill"
+	"github.com/causeway-mesh/causeway/federation/decide/drill"
 )
 
 type junitSuite struct {

@@ -15,7 +15,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/audit"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 func TestAnExportFromABoundNamespaceSaysThatItIsIgnored(t *testing.T) {

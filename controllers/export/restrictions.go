@@ -24,8 +24,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/isolation"
 	"github.com/causeway-mesh/causeway/controllers/storage"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // withheld reports whether a service must not be exported, because a policy here asks for a fence that this cluster

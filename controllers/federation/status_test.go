@@ -14,8 +14,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/exposure"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
 	mesh "github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func member(name mesh.ClusterName, self bool) reconcile.MemberView {

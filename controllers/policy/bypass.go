@@ -12,8 +12,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // tellBypasses sets the condition CallersFenced from what the exporters of a policy's targets state. It is never True:

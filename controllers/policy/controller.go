@@ -1,7 +1,7 @@
 // Package policy publishes RoutingPolicies to the federation.
 //
 // It owns the status of RoutingPolicy and its finalizer. What a policy does to
-// routing is federation/routing's; how it looks in other clusters is
+// routing is federation/decide/routing's; how it looks in other clusters is
 // controllers/effectivepolicy's.
 //
 // Reconcile is called by controller-runtime's workers, on the leader only, for one policy of a namespace at a time.
@@ -41,9 +41,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/standing"
 	"github.com/causeway-mesh/causeway/controllers/trigger"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // Engine is what this controller asks of federation/engine.

@@ -14,7 +14,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rollout"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 )
 
 // historic is a fake that keeps earlier versions, and has the one in force that the engine would.

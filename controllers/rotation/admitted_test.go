@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rotation"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 
 func TestTheAdmittedRootIsTheOneThatOtherMembersHold(t *testing.T) {

@@ -2,7 +2,7 @@
 // rotations. `causewayctl trust` only writes a request and reads the progress: the leading operator does the work.
 //
 // It owns two ConfigMaps (objects.go), the order of the steps (steps.go, store.go), and what is asked of
-// cert-manager (prepare.go). It leaves the format and the verification of updates to federation/rotation, and
+// cert-manager (prepare.go). It leaves the format and the verification of updates to federation/trust/rotation, and
 // putting them in force to controllers/federation, which calls Apply.
 //
 // Only the leading operator runs the controller, one round at a time.

@@ -1,7 +1,7 @@
 // Package rule translates what RoutingPolicies and the defaults of a MeshFederation ask
 // into the federation's values.
 //
-// It owns the translation; what rules mean is federation/routing's, and what may be written
+// It owns the translation; what rules mean is federation/decide/routing's, and what may be written
 // is the CRDs'. Pure, any goroutine.
 //
 // Invariants:

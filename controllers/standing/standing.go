@@ -1,7 +1,7 @@
 // Package standing says which of several policies wins, and shows in a status how far a
 // policy's rollout has come.
 //
-// It owns the translation; what it says is federation/rollout's. Pure, any goroutine.
+// It owns the translation; what it says is federation/decide/rollout's. Pure, any goroutine.
 package standing
 
 import (
@@ -10,7 +10,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rollout"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 )
 
 // PhasePending is a rollout's that no coordinator has begun.

@@ -13,8 +13,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 // MaxOpen bounds the tokens that are open at one time.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/internal/browser"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/console"
+	"github.com/causeway-mesh/causeway/federation/adminapi/console"
 )
 
 var (

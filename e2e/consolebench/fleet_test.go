@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/plan"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
-	"github.com/causeway-mesh/causeway/federation/plan"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // exporters is how many clusters export each service.

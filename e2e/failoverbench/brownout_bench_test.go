@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/load"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 var (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // telling are the metrics that say why a gateway sends its clients where it does.

@@ -20,7 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/attack"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // shopName is what a client of plain TLS asks a gateway for.

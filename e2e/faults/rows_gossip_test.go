@@ -15,7 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/internal/resident"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/liveness"
+	"github.com/causeway-mesh/causeway/federation/decide/liveness"
 )
 
 // Rows 19, 20 and 22: the second region's key has fallen into wrong hands, and is used from there,

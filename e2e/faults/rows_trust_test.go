@@ -20,8 +20,8 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // ctl runs causewayctl in a cluster, and ends the row if it fails.

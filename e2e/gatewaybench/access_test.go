@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 )
 
 // TestAccessCost is the workload http1 of TestBenchHTTP through three pairs of gateways: without access rules,

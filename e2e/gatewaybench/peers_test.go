@@ -7,7 +7,7 @@ import (
 	"os/exec"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // credentials are a proxy's files: certificate with chain, key, both in one, and root.

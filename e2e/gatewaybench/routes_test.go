@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 )
 
 // routesCost is the workload http1 through a pair whose port has 100 rules, beside a pair without rules.

@@ -9,8 +9,8 @@ import (
 	"os"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 var traefikProgram = flag.String("traefik", "", "the Traefik that HTTP is compared with")

@@ -13,7 +13,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/kind"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 // firstRootLife lets both members join before the operator would rotate the root by itself.

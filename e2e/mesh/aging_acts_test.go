@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // agingAct is one kind of act, and the clusters in which it can be played.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // reason is why a condition of a cluster's MeshFederation stands as it does.

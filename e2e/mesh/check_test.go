@@ -20,7 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/e2e/wan"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // TestCheck plants one fault after another in one federation, and wants `causewayctl check` to name each with its fix.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // found is Install as `causewayctl init` and `join` do it: each cluster has a root of its own.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/mesh"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 // TestTokens grows a federation by tokens alone: us-east founds it and runs the store, us-west joins,

@@ -19,7 +19,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/config"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 const (

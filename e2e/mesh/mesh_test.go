@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // TestFailover is the short end-to-end run of `make test`: install, export a service, lose a region, get it back.

@@ -15,7 +15,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/audit"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // movesSafely plays planned moves and returns in three lanes, each act with a service of its own.

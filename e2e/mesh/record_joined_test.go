@@ -13,7 +13,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // recordedFounder runs the built-in store. recordedMember has joined it, and its route table is recorded.

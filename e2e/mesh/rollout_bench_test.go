@@ -19,7 +19,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 var previousBin = flag.String("previous", "", "the directory with the programs of the release that benchmarks compare with")

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // storePeerPort is where members of a store with several listen for each other.

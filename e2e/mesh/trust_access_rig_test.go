@@ -25,7 +25,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/federation/audit"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // us-west exports two services of the namespace "bank", with one pod behind both. Gateways carry

@@ -11,8 +11,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
-	"github.com/causeway-mesh/causeway/federation/audit"
-	"github.com/causeway-mesh/causeway/federation/callerfeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // teamA allows one namespace, in the exporter's own cluster and in one of the two others.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/mesh"
-	"github.com/causeway-mesh/causeway/federation/audit"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // billingPod is the PodAddr of the pods in the namespace "billing".

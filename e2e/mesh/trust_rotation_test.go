@@ -17,9 +17,9 @@ import (
 	rotator "github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/pki"
-	"github.com/causeway-mesh/causeway/federation/rotation"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 
 // rotation replaces each kind of certificate under load, and then a root while a member is away.

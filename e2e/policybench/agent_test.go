@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // agent is a cluster that follows the store and keeps a table, as the engine does: what

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/resident"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // Etcd is a store of one or more members, each a process.

@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 const checkout = `

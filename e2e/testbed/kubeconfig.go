@@ -9,7 +9,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // Identity is a client of a cluster's API server.

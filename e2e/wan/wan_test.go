@@ -15,7 +15,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/e2e/wan/netns"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/httprule"
 )
 
 // request is an explain.Request as a Matcher reads it.

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 func routedFixture() fixture {

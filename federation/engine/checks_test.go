@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 var everySecond = federation.HealthCheck{Protocol: federation.CheckHTTP, Path: "/", Interval: time.Second}

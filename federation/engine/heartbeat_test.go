@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // pulses feeds a registry in virtual time.

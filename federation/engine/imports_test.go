@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 func TestTerminatingEndpointsAreServedAndCountAsCapacityNotAsReady(t *testing.T) {

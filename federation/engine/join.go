@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/join"
+	"github.com/causeway-mesh/causeway/federation/trust/join"
 )
 
 var errNoInviter = errors.New("this operator redeems no tokens")

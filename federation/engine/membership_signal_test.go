@@ -3,7 +3,7 @@ package engine
 import (
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 func TestSubscribersOfTheMembershipHearOfGatewaysAndOfWake(t *testing.T) {

@@ -6,10 +6,10 @@ import (
 	"fmt"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/decide/plan"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/rollout"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // The reasons for which an engine cannot plan.

@@ -3,7 +3,7 @@ package engine
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/causeway-mesh/causeway/federation/drill"
+	"github.com/causeway-mesh/causeway/federation/decide/drill"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 

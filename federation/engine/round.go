@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/internal/drillagent"
+	"github.com/causeway-mesh/causeway/federation/decide/drill"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
+	"github.com/causeway-mesh/causeway/federation/engine/drillagent"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
 // round gathers the inputs, takes one step, and delivers its output.

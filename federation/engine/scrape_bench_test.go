@@ -12,10 +12,10 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/observe/scrapebench"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/exposition"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/internal/exposition"
 )
 
 // TestBenchScrape scrapes the engine of a leader that exports, imports and calls every service. Each has

@@ -14,12 +14,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
-	"github.com/causeway-mesh/causeway/federation/rotation"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 var signerCases = goflag.Int("signer-cases", 2, "number of generated cases in TestSignedValuesStayInForce")

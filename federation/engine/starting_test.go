@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // reportOf has a letter for each peer: U is up, O up and outbound-only, R relayed, c down with a connection from

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/coordinator"
+	"github.com/causeway-mesh/causeway/federation/engine/coordinator"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // clusterFilter says whether a cluster of a trust domain is accepted.

@@ -2,7 +2,7 @@ package explain
 
 import (
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/decide/plan"
 )
 
 // InheritedAccess is an exporter without an enforced AccessPolicy for a service, and the clusters whose policies it enforces.

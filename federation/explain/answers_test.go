@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestCallersThatLeaveAHungClusterAreShownOnce(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 func TestMeasuresOfACandidateAreToldAndUnknownIsLeftOut(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/plan"
+	"github.com/causeway-mesh/causeway/federation/decide/plan"
 )
 
 // Destination says whether a cluster would serve a port's callers; see federation.Judgement.

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/plan"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/plan"
 )
 
 // MaxPlanBytes bounds the body of a PlanRequest, and MaxPlanItems each of its lists: a tiny

@@ -1,6 +1,6 @@
 package explain
 
-import "github.com/causeway-mesh/causeway/federation/plan"
+import "github.com/causeway-mesh/causeway/federation/decide/plan"
 
 // PlanZone is what a drain takes out of one zone of a cluster.
 type PlanZone struct {

@@ -3,7 +3,7 @@ package gossip
 import (
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 func TestANewAddressReachesAClusterThatOnlyDialsOut(t *testing.T) {

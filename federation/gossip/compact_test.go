@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed/wiretest"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/healthlog"
-	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
 )
 
 // compactTalk has every kind of compact frame, and each reason why a beat is not shortened.

@@ -4,7 +4,7 @@
 // It owns the cluster's one member in memberlist, the transport under it (mTLS
 // streams through the peers' gateway port, never UDP), and the replication of the
 // signed health log, whose format and merge rules are in internal/healthlog. It leaves
-// to others what a record is worth: ages become verdicts in federation/liveness, and
+// to others what a record is worth: ages become verdicts in federation/decide/liveness, and
 // whether a peer may be a member at all is decided by SetPeers' caller and by the TLS
 // configurations.
 //

@@ -14,8 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/backoff"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/healthlog"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 // FollowerDeps are what a Follower needs from outside.

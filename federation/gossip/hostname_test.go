@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/hostdial"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // One address of the name accepts connections and leads nowhere, as a load balancer's zone without a target does.

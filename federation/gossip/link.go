@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/backoff"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/codec"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/healthlog"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 // link is the one persistent connection on which we send packets to a peer. The

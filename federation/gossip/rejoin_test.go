@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 func TestAClusterThatOnlyDialsOutReturnsAfterALostRefutation(t *testing.T) {

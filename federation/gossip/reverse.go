@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/backoff"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 // A link carries frames from the cluster that dials it. Peers cannot dial a cluster that is

@@ -15,9 +15,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -18,8 +18,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/codec"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/healthlog"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 // liar is a real member, with its own key, that says what it likes.

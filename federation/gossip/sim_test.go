@@ -22,8 +22,8 @@ import (
 	"github.com/hashicorp/memberlist"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 // world is a network in virtual time: three regions 66, 64 and 146 ms apart. What goes

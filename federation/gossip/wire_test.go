@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed/wiretest"
 	"github.com/causeway-mesh/causeway/federation/gossip/internal/healthlog"
-	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
 )
 
 var (

@@ -11,10 +11,10 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/federation/audit"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // Register writes our registration. ErrNameTaken if another cluster holds the name.

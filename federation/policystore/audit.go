@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // auditor writes the audit records of this cluster's writes, after the store has confirmed them. Each

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/audit"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // maxCharterLeap bounds how far one charter may be ahead of the last, so that no author can use up the numbers.

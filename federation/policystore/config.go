@@ -14,9 +14,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/etcdclient"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // Config says which store, and as whom.

@@ -9,8 +9,8 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/causeway-mesh/causeway/federation/backoff"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/etcdclient"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 // revokeTimeout bounds the revocation of a lease, which may delay shutdown.

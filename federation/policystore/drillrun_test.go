@@ -7,8 +7,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 // Each second of a drill would have every cluster write its presence and keep all anew.

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
-	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
 // restoreBump is added to a promotion's number, so that it is above those of all manifests since the backup.

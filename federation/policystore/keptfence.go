@@ -9,7 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/fence"
+	"github.com/causeway-mesh/causeway/federation/decide/fence"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 )
 

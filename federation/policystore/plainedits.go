@@ -8,7 +8,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/pace"
+	"github.com/causeway-mesh/causeway/federation/policystore/pace"
 )
 
 // plainEdits keeps a policy that is edited without a pause from having the whole saved copy rewritten for each edit.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rollout"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 )
 
 // succeed makes p the successor of what the store holds; nothing has order 0. A version

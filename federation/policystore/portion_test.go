@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 // Row 30 of the fault matrix: etcd takes values of up to 1.5 MiB from whoever may write at all,

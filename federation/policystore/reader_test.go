@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 )
 
 // BenchmarkPolicyChange is what one changed policy of a thousand costs a reader, from the

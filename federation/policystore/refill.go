@@ -10,9 +10,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/backoff"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 // A person may accept a store that lacks what was published since the backup that it was

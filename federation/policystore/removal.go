@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/audit"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 // Removed is a removal that this cluster has accepted, and what the store shows of it now.

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
 )

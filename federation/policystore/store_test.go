@@ -14,13 +14,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
 	"github.com/causeway-mesh/causeway/federation/policystore/storetest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // store is a real one on loopback.

@@ -12,9 +12,9 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/causeway-mesh/causeway/federation/backoff"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/etcdclient"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 // watcher keeps the mirror up to date and publishes its States: it reads the store, follows its

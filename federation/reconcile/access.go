@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 )
 
 // AccessPolicy is one version of a policy, with the services that it governs.

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // advised remembers the ports whose move the mode Advise holds back. Controllers record an event for

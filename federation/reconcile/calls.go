@@ -6,7 +6,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/internal/callgraph"
+	"github.com/causeway-mesh/causeway/federation/explain/callgraph"
 )
 
 // onHostNetwork lists the services with an endpoint that has its node's address.

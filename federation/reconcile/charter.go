@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 // Initial says which entries of a Spec only stand in for the charter: those from the answer to a token, and

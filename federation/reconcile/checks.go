@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // failingStep rounds the announced part of failing endpoints, in thousandths.

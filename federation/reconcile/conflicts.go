@@ -2,9 +2,9 @@ package reconcile
 
 import (
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // noteConflicts sets values[i].LosesTo if an older, conflicting policy of the same scope overrides policies[i] for some service.

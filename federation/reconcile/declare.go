@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 // restoreLeap is added to the charter's number after a restore. Members may hold charters from after the backup, and

@@ -2,7 +2,7 @@
 // the local gateways and the local endpoints say, State.Step derives verdicts, the route table, what
 // to tell the other clusters, and a View.
 //
-// It owns the order in which the solvers (federation/liveness, routing, rollout) are asked, and all
+// It owns the order in which the solvers (federation/decide/liveness, routing, rollout) are asked, and all
 // that is remembered between rounds. It has no clock, goroutine, lock or connection: the same Inputs and
 // the same answer of gossip give the same Output. A driver gathers the Inputs and delivers the Output:
 // federation/engine in production, federation/sim in the simulation.

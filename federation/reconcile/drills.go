@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/drill"
+	"github.com/causeway-mesh/causeway/federation/decide/drill"
 )
 
 // running says whether a run is the drill's newest, and under way.

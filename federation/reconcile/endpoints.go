@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // PortEndpoints are the endpoints of one port of a local service.

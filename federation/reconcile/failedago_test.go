@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestCallsUnderWayAtACuredClusterAreNoEvidenceOfItsHang(t *testing.T) {

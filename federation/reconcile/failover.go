@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // Failover is one move of an imported port's traffic, as the operator decided it.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/drill"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/drill"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // trialPause is the longest time for which a gateway sends no call to a cluster that it has left.

@@ -24,9 +24,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/fence"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/fence"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // fences is what the leader remembers of fenced services. Each round calls update, restrict and published, in that order.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/fence"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/internal/fence"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // fenceStatus describes every service that has an active cluster.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 func TestAFenceNamesWhatItWaitsFor(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/gossip"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // A home that is lost tells no load; what it bore has to find room elsewhere all the same.

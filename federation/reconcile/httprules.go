@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // HTTPRules are this cluster's HTTPRoutes and GRPCRoutes in compiled form.

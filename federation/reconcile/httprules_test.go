@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 func readPort() federation.ServicePort {

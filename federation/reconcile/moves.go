@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/destination"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/internal/destination"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // moves is this cluster's part in planned moves.

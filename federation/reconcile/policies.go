@@ -2,8 +2,8 @@ package reconcile
 
 import (
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/rollout"
 )
 
 // HeldPolicy is a policy as the store has it, and what of it holds in this cluster. It is

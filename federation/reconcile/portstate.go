@@ -8,10 +8,10 @@ import (
 	"unicode"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
-	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // storeStaleAfter is how long the policy store may be silent before a diagnosis says so. A reconnect takes a second or two.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/destination"
-	"github.com/causeway-mesh/causeway/federation/internal/fence"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/decide/destination"
+	"github.com/causeway-mesh/causeway/federation/decide/fence"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // Fencing answers from a View which cluster may serve a service that has an active cluster, and whether a promotion may begin.

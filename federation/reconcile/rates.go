@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Every member reads every other's rates. These bounds keep the cost about the same in a federation of any size.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rollout"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 )
 
 // refusedBy are our own policies that other members say they do not follow.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rollout"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // freshRecord is how old a health record may be for its error rate to count at a rollout's gate.

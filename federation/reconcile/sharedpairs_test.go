@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 func TestOnlyTheBusiestPairsOfKnownCallersAreShared(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/internal/fence"
+	"github.com/causeway-mesh/causeway/federation/decide/fence"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 func TestStatusAndRoutesNameTheRelaysThatGatewaysReport(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/liveness"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/decide/liveness"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // apiServerTold is how soon every cluster that can hear it knows that an API server is lost, or back.

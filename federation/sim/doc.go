@@ -4,7 +4,7 @@
 // It owns the seeded world (who is where, what goes wrong when, what each cluster's
 // endpoints do), the truth that readers are measured against, and the invariants. What
 // is measured is production code, unchanged: the engine's step (federation/reconcile, and
-// through it liveness and routing), federation/degraded, and federation/gossip with memberlist and mTLS over
+// through it liveness and routing), federation/dataplane/degraded, and federation/gossip with memberlist and mTLS over
 // federation/sim/memnet. Three parts are models: what gateways see of each other (tunnels), their clients and the
 // order in which they try targets (caller), and the policy store's registrations, leases, drains, charter and
 // inherited policies (store).

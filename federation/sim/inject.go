@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/sim/memnet"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // event is something that happens to the world at a moment.

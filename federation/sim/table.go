@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routing"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
 // withdrawSettles is how long after a path has broken a policy that withdraws must have:

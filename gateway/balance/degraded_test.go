@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/degraded"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 func TestADegradedPathIsLeftOnlyForAClearlyBetterOne(t *testing.T) {

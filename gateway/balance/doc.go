@@ -1,7 +1,7 @@
 // Package balance orders the gateways that could take a new connection: the first
 // is the best, and each of the others is worth a try when those before it fail.
 //
-// It owns the order. It leaves the table to federation/routing, the state of paths
+// It owns the order. It leaves the table to federation/decide/routing, the state of paths
 // to gateway/tunnel and the trying to gateway/internal/upstream.
 //
 // Everything here is a pure function; randomness is passed in.

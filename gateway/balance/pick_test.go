@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/degraded"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // world is a route with everything that can speak for or against its targets.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/netip"
 
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 )
 
 // Callers tells which pod of this cluster has an address. Both methods return false for a caller

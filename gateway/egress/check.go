@@ -6,7 +6,7 @@ import (
 	"net"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/healthcheck"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"

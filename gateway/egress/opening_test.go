@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"

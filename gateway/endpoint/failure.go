@@ -6,7 +6,7 @@ import (
 	"net"
 	"syscall"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // ErrDatagramsRefused is an ICMP error for a datagram to a pod.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/sever"
+	"github.com/causeway-mesh/causeway/federation/dataplane/sever"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 

@@ -3,10 +3,10 @@
 //
 // It owns the end of a fault: each order has a time to live that is counted here, on a
 // monotonic clock, so that a fault ends with nobody alive to end it. It leaves to
-// federation/drill what is to be broken, and to the gateway which connections it has.
+// federation/decide/drill what is to be broken, and to the gateway which connections it has.
 //
 // A black hole and loss drop what comes in, by the most faithful means that works in this
-// process (federation/sever). With the kernel's means both ends see what they see when a link
+// process (federation/dataplane/sever). With the kernel's means both ends see what they see when a link
 // fails. A delay holds back what comes in, below TLS (gateway/socket). Faults at pods are the ingress's
 // to make; it asks PodFault. No byte of any traffic passes through code of this package.
 //

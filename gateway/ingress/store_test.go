@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/pki"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // storeRig has the TLS configurations of a store's member and of its clients.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // bootSuffix ends the name of the file that says in which boot of the node the table was saved.

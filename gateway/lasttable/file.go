@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routefeed"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // format begins the file; a later format has another number.

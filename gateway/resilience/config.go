@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 )
 
 // Config is for each (service port, target cluster) alike. DefaultConfig is meant to be

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 func TestOnlyAClusterThatGetsCallsBackIsTested(t *testing.T) {

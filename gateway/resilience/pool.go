@@ -1,6 +1,6 @@
 package resilience
 
-import "github.com/causeway-mesh/causeway/federation/degraded"
+import "github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 
 // Counts returns the sampled calls that have ended since it was last called, for the ports whose calls may move.
 func (b *Book) Counts() degraded.Counts {

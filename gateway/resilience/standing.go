@@ -1,6 +1,6 @@
 package resilience
 
-import "github.com/causeway-mesh/causeway/federation/degraded"
+import "github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 
 // Standing is how far a target is doubted: a degraded.State under the names that metrics use.
 type Standing uint8

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // sharedListener returns a Listener, and a second descriptor of its socket such as a successor has.

@@ -7,7 +7,7 @@ import (
 	"unique"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // caller is an exported service of this cluster, in a form that is cheap to hash. The zero value is any other client.

@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
-	"github.com/causeway-mesh/causeway/federation/audit"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/internal/audit"
 )
 
 func TestAFloodOfRefusalsMakesFewRecordsAndSeriesAndLosesNoCount(t *testing.T) {

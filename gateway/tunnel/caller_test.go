@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 )
 
 var callerOpen = Open{Port: sampleOpen.Port, Budget: time.Second, Client: netip.MustParseAddrPort("10.0.0.7:40000"),

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed/wiretest"
 )
 
 func TestAPeerBelowTheLevelIsRefused(t *testing.T) {

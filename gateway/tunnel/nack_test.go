@@ -3,7 +3,7 @@ package tunnel
 import (
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 func TestANackTellsOfADialBehindItsReason(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 )
 

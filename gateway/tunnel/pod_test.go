@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed/wiretest"
 )
 
 var podOpen = Open{Port: sampleOpen.Port, Budget: 150 * time.Millisecond, Sent: time.Second, Client: netip.MustParseAddrPort("10.0.0.7:40000"), Pod: "db-0"}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed/wiretest"
 )
 
 // wireFrames is every frame, as it is on the wire, with what it says.

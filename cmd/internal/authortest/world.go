@@ -24,8 +24,8 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/amend"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity/identitytest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // Service is what every cluster exports, and PolicyKey the RoutingPolicy that each may have for it.

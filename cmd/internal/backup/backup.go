@@ -7,7 +7,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 // format is raised when an earlier release would misread a backup.

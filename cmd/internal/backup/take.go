@@ -26,8 +26,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/controllers/tokenstore"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 const namespace = release.Namespace

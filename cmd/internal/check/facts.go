@@ -15,8 +15,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
 	"github.com/causeway-mesh/causeway/controllers/preflight"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // Fact is a value, or why it could not be read. An object that does not exist is a nil Value, not an error.

@@ -28,7 +28,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/clusterdns"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 const day = 24 * time.Hour

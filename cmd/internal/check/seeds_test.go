@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/federation/decide/liveness"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/liveness"
 )
 
 func TestAClusterThatReachesNobodyPrintsItsSeed(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	rotations "github.com/causeway-mesh/causeway/controllers/rotation"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/rotation"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 
 func (c *Cluster) issuersOfKind(kind string) dynamic.ResourceInterface {

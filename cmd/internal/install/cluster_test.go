@@ -27,7 +27,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 

@@ -36,9 +36,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/policy"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/pki"
 	"github.com/causeway-mesh/causeway/federation/policystore"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // lastSaved is a policystore.Memory that starts empty.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 // Fences returns the values that name an active cluster for a service. The first binds, and each of the others

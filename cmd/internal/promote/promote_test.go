@@ -19,8 +19,8 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/promote"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 var kube client.Client

@@ -19,7 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 const benchServices, benchRounds = 200, 3

@@ -18,7 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 func (r *rig) namespace() client.ObjectKey { return client.ObjectKey{Namespace: r.key.Namespace} }

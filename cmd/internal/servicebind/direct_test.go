@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/serviceimport"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 func (r *rig) derived() *corev1.Service {

@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/serviceexport"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 func TestAPlainBindBesideAnActiveClusterIsRefused(t *testing.T) {

@@ -22,7 +22,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
 	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // stopOperator ends the operator of all tests, and is nil while none runs. A test that uses it must not be parallel.

@@ -21,9 +21,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admin"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 func TestCheckFindsASecondExportOfBoundPods(t *testing.T) {

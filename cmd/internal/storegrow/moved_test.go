@@ -18,7 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // mountHints does the kubelet's work for the member's second volume, under root. It returns the path that the pod is told.

@@ -23,7 +23,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 

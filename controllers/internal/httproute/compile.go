@@ -10,7 +10,7 @@ import (
 	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 )
 
 // maxTotalSize bounds the size of all ports' rules, which every gateway receives in its first table.

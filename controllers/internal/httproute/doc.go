@@ -1,7 +1,7 @@
 // Package httproute puts Gateway API's HTTPRoutes and GRPCRoutes in force, where their CRDs exist.
 //
 // It owns resolving their references, compiling them into each port's ordered rules, and Causeway's entries in
-// their status.parents. It leaves to federation/httprule what a valid rule is, and to the engine whether a residency
+// their status.parents. It leaves to federation/dataplane/httprule what a valid rule is, and to the engine whether a residency
 // or a fence forbids a backend, since that changes with each table.
 //
 // One goroutine watches each kind, also on a standby. On the leader one more compiles, and one writes statuses.

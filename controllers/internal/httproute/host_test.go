@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 )
 
 func TestAHeaderFilterSetsTheHost(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	gatewayapi "sigs.k8s.io/gateway-api/apis/v1"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 

@@ -24,7 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	toolscache "k8s.io/client-go/tools/cache"
 
-	"github.com/causeway-mesh/causeway/federation/backoff"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 const minPause, maxPause = 200 * time.Millisecond, 2 * time.Second

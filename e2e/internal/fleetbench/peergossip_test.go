@@ -16,7 +16,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/gossip"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // gossipConfig has a member with one peer say as much to it as a member with all peers would.

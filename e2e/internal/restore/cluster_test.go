@@ -27,8 +27,8 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
-	"github.com/causeway-mesh/causeway/federation/testport"
 	"github.com/causeway-mesh/causeway/internal/testneed"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 const (

@@ -24,8 +24,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // render returns what a GitOps tool would apply for a cluster with these values.

@@ -20,7 +20,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // Chapter is a part of a story that can be selected alone.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/polltest"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // waitLimit bounds every wait of the kit. It is generous, and no promise: a story that has one measures the time itself.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/causeway-mesh/causeway/federation/exposition"
+	"github.com/causeway-mesh/causeway/internal/exposition"
 )
 
 // Metric is what a registry says of one of its metrics.

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // wording is how a sentence tells of one kind of error. examination.fill replaces the names in braces.

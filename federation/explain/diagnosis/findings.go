@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/stat"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/internal/stat"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // impact ranks findings by what callers feel of them.

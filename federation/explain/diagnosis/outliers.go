@@ -4,7 +4,7 @@ import (
 	"net/netip"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // Pods are the ready endpoints of one port in this cluster.

@@ -12,9 +12,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
-	"github.com/causeway-mesh/causeway/federation/routing"
 )
 
 var noCause = explain.Diagnosis{Cause: explain.CauseNone, Finding: "No cause found: 0 of 50 calls failed."}
@@ -56,7 +56,7 @@ var reasons = map[routing.Reason]struct {
 }
 
 func TestEachReasonOfRoutingIsNamed(t *testing.T) {
-	source, err := parser.ParseFile(token.NewFileSet(), "../../routing/decision.go", nil, 0)
+	source, err := parser.ParseFile(token.NewFileSet(), "../../decide/routing/decision.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/stat"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/internal/stat"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 // minRejectedShare is the least rise in the share of a status that counts, and the least share that a sentence mentions.

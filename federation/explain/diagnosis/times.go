@@ -3,8 +3,8 @@ package diagnosis
 import (
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/internal/stat"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/stat"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 const (

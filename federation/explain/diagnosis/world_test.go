@@ -9,10 +9,10 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
-	"github.com/causeway-mesh/causeway/federation/routing"
-	"github.com/causeway-mesh/causeway/federation/table"
 )
 
 const self, home, standby federation.ClusterName = "eu-west", "us-east", "us-west"

@@ -11,7 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 func TestBackupComesBackAsAnotherStoreWithItsUsers(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/keyring"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // Directory is what a built-in store holds about the certificates that open it.

@@ -3,7 +3,7 @@
 //
 // It owns users, roles, backups and the findings about a store. It leaves the content to
 // policystore, the member's process to policystore/server, and keys and certificates to
-// federation/pki.
+// federation/trust/pki.
 //
 // `causewayctl store` calls it, and for the built-in store the operators do; each from one goroutine.
 // Open connects, Close lets go, each request has a deadline.

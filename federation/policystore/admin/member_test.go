@@ -18,7 +18,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // memberVar makes this test's binary a member of the store: a process of its own, which

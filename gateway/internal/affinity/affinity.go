@@ -20,8 +20,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/httprule"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
 )

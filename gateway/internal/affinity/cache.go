@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 )
 
 // keepFromCaches returns the changes that keep a response with a session's cookie out of shared caches, which would give its pod to

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 

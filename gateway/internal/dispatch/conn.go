@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 var errTooManyBytes = fmt.Errorf("the client has sent more than %d bytes without authenticating", federation.MaxHandshakeBytes)

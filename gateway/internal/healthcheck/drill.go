@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 )
 
 const (

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/gateway/internal/healthcheck"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // These tests run in network and mount namespaces of their own, with the servers of hack/databases.sh and Debian's PostgreSQL.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 )

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/sever"
+	"github.com/causeway-mesh/causeway/federation/dataplane/sever"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // Its machine has lost its power. Whoever keeps the connection would wait for a quarter of an hour.

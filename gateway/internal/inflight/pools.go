@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // Pools counts the connections that are carried unread, by port; nil without any. Beyond table.MaxReportedPools it keeps the busiest ports.

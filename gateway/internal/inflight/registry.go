@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"

@@ -10,13 +10,13 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/hostdial"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/internal/rules"
 	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // Dialer connects to peer gateways.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 )
 
 func TestOnlyTheSessionsThatHaveMostFailuresLeaveAPod(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/degraded"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // outliersAfter gives each of three pods eight calls, which end as call says.

@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/polltest"
-	"github.com/causeway-mesh/causeway/federation/table"
-	"github.com/causeway-mesh/causeway/federation/testport"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/internal/polltest"
+	"github.com/causeway-mesh/causeway/internal/testport"
 )
 
 // haproxyChecksRedis has the interval and the counts of a gateway's default check.

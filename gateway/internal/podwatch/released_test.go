@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/internal/affinity"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy/http1"
 	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // feeder remembers whom we obey and since when it has been silent.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // Decision 3: the leader's table is obeyed, a standby's only after the leader's

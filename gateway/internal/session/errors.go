@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/internal/forward"
 	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"

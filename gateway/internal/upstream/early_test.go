@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/polltest"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
 // speaker is a client, and the reader of its first limit bytes.

@@ -7,7 +7,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/finding"
-	"github.com/causeway-mesh/causeway/federation/rotation"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 
 // Fresh returns the condition CertificatesFresh for the certificates in use.

@@ -12,9 +12,9 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
 	"github.com/causeway-mesh/causeway/controllers/internal/founding"
 	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/hostdial"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // Deps are what a Driver uses.

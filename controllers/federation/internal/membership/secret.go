@@ -15,10 +15,10 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/federation/internal/settings"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/join"
-	"github.com/causeway-mesh/causeway/federation/jointoken"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/join"
+	"github.com/causeway-mesh/causeway/federation/trust/jointoken"
 )
 
 const (

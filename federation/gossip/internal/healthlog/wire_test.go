@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/routefeed/wiretest"
+	"github.com/causeway-mesh/causeway/federation/dataplane/routefeed/wiretest"
 )
 
 func TestEncodingsAreThoseOfTheFixtures(t *testing.T) {

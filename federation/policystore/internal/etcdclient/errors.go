@@ -9,7 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/causeway-mesh/causeway/federation/hostdial"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // The errors that Classify tells apart. Package policystore exports and documents them.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/hostdial"
+	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 
 // handshake dials the endpoints the way the client does and returns an error only

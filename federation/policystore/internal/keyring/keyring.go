@@ -15,8 +15,8 @@ import (
 	"encoding/json"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/identity"
-	"github.com/causeway-mesh/causeway/federation/pki"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
 // MemberName is the common name of the members' certificates.

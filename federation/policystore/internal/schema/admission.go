@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // admissionValue is at admissions/<author>/<cluster>/<token>. With the token in the key, a cluster

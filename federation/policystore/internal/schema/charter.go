@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // These keys lie among an author's admissions and policies, so that its role in the store covers them

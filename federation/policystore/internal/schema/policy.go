@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/rollout"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 )
 
 // policyValue keeps the newest version's fields beside its own, as before there was a

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 )
 
 // SharedAccess is the kind of the key exports/<cluster>/<namespace>/<name>/access. It lies among the cluster's exports so

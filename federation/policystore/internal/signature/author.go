@@ -7,7 +7,7 @@ import (
 	"crypto/x509"
 	"slices"
 
-	"github.com/causeway-mesh/causeway/federation/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // Author is a certificate chain that has been verified, with the identity that it proves.

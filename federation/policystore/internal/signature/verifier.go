@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/identity"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
 // Config says which signatures a Verifier accepts.

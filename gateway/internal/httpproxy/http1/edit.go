@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 )
 
 // Field returns the line of a request's header at a position, and the position of the next. The first position

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/federation/httprule"
+	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 )
 
 // FuzzEdit checks that an edited request or response is read again as what Edit says that it is.

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/backoff"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
+	"github.com/causeway-mesh/causeway/internal/backoff"
 )
 
 // ErrHung is wrapped by a dial that got a connection from the peer's host and no handshake from its

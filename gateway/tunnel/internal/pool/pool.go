@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
 // The reasons why a pool has no tunnel to give.

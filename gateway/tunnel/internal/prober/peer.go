@@ -4,7 +4,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )
 

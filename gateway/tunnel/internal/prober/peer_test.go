@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/sever"
+	"github.com/causeway-mesh/causeway/federation/dataplane/sever"
 )
 
 type peerConn struct {

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/causeway-mesh/causeway/federation/table"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/dialer"
 )
 

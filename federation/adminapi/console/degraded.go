@@ -1,0 +1,69 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
+)
+
+// degradedCluster is a cluster that serves some imported ports badly.
+type degradedCluster struct {
+	// services has the service of each such port.
+	services []string
+	// port is the first of them by name, and evidence is that port's.
+	port     federation.ServicePort
+	evidence federation.Degradation
+}
+
+func (c degradedCluster) String() string {
+	text := fmt.Sprintf("%s: %s", c.port, c.evidence)
+	switch more := len(c.services) - 1; more {
+	case 0:
+		return text
+	case 1:
+		return text + "; 1 more port"
+	default:
+		return fmt.Sprintf("%s; %d more ports", text, more)
+	}
+}
+
+func degradedClusters(v *reconcile.View) map[federation.ClusterName]degradedCluster {
+	out := map[federation.ClusterName]degradedCluster{}
+	for port, c := range v.Degraded() {
+		one, known := out[c.Cluster]
+		if !known {
+			one.port, one.evidence = port, c.Degraded
+		}
+		one.services = append(one.services, port.Service.String())
+		out[c.Cluster] = one
+	}
+	return out
+}
+
+// degradedEvents has an event for each cluster that begins or ceases to be degraded for any port.
+func (t *timeline) degradedEvents(v *reconcile.View) (out []event) {
+	next := degradedClusters(v)
+	for name, c := range next {
+		if !t.degraded[name] {
+			out = append(out, event{Kind: kindCluster, Tone: toneWarn, Title: string(name) + ": degraded", Detail: c.String()}.naming(c.services))
+		}
+	}
+	for name := range t.degraded {
+		if _, still := next[name]; !still && !member(v, name).Verdict.Kind.Dead() {
+			out = append(out, event{Kind: kindCluster, Tone: toneGood, Title: string(name) + ": no longer degraded"})
+		}
+	}
+	t.degraded = make(map[federation.ClusterName]bool, len(next))
+	for name := range next {
+		t.degraded[name] = true
+	}
+	return sortedByTitle(out)
+}
+
+// servesDegraded says whether a degraded target keeps a large part of its traffic.
+func servesDegraded(d routing.Decision) bool {
+	return slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return !c.Degraded.IsZero() && c.Share > 0 && !c.Left })
+}
