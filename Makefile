@@ -250,8 +250,8 @@ e2e-kind: kind-prerequisites packaging-tools build $(if $(CONFORMANCE),conforman
 .PHONY: databases-test
 databases-test: preflight ## the health checks against real PostgreSQL, MySQL and Redis
 	@hack/debian.sh postgresql && hack/databases.sh
-	@go test -c -tags databases -o "$(BIN)/databases.test" ./gateway/internal/healthcheck
-	@cd gateway/internal/healthcheck && unshare --map-root-user --net --mount sh -ec 'ip link set lo up; ip address add 192.0.2.1 dev lo; "$$0" -test.v -test.run Real' "$(BIN)/databases.test"
+	@go test -c -tags databases -o "$(BIN)/databases.test" ./gateway/pods/healthcheck
+	@cd gateway/pods/healthcheck && unshare --map-root-user --net --mount sh -ec 'ip link set lo up; ip address add 192.0.2.1 dev lo; "$$0" -test.v -test.run Real' "$(BIN)/databases.test"
 
 .PHONY: test-all
 test-all: ## every suite of hack/suites, which says what each needs and costs; takes hours; SUITES= selects, and RESUME=1 leaves out those that have passed

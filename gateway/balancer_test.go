@@ -20,7 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
-	"github.com/causeway-mesh/causeway/gateway/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
 )
 
 const refusals = "causeway_ingress_refused_total"

@@ -19,9 +19,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
-	"github.com/causeway-mesh/causeway/gateway/lasttable"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/rules/lasttable"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 	"github.com/causeway-mesh/causeway/internal/hostdial"
 )
 

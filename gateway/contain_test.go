@@ -17,7 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/admin"
-	"github.com/causeway-mesh/causeway/gateway/internal/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/contain"
 )
 
 func TestAServiceThatLeaksConnectionsLeavesOthersAShare(t *testing.T) {

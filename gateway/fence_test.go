@@ -11,7 +11,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
-	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/gateway/rules/lasttable"
 )
 
 func (n *node) fence(t *testing.T, lease time.Duration) {

@@ -29,7 +29,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/gateway"
-	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/gateway/rules/lasttable"
 	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 

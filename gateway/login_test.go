@@ -14,7 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/rendezvous"
+	"github.com/causeway-mesh/causeway/gateway/rendezvous"
 )
 
 var routeCookie = federation.HTTPSession{Cookie: "route"}

@@ -19,7 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
-	"github.com/causeway-mesh/causeway/gateway/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
 )
 
 const checkoutName = "checkout.shop.svc.clusterset.local"

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/watchdog"
+	"github.com/causeway-mesh/causeway/gateway/process/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 

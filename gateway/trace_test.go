@@ -16,8 +16,8 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway"
-	"github.com/causeway-mesh/causeway/gateway/internal/accesslog"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/tracing/accesslog"
 )
 
 const (

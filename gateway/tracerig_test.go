@@ -22,8 +22,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/causeway-mesh/causeway/gateway"
-	"github.com/causeway-mesh/causeway/gateway/internal/accesslog"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/tracing/accesslog"
 )
 
 // span is an exported span, with its resource's attributes among its own.

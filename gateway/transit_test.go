@@ -12,8 +12,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway"
-	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/transit"
 )
 
 func TestCallsGoOnThroughACutLinkAndReturnWithoutAFailure(t *testing.T) {

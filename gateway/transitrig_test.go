@@ -14,8 +14,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/gateway"
-	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/transit"
 )
 
 // cable is a link that can be cut and mended. A connection that has lost bytes stays silent.

@@ -10,7 +10,7 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 lines() { grep -E '^([a-z_0-9]+ [0-9.e-]+ [a-z%]+|(--- )?FAIL.*|panic.*)$'; }
 
-go test -tags bench -c -o "$tmp/balance.test" ./gateway/balance
+go test -tags bench -c -o "$tmp/balance.test" ./gateway/upstream/balance
 "$tmp/balance.test" -test.run '^TestBench(Pick|Swap)$' | lines
 go test -tags bench -count=1 -v -timeout 30m ./federation/decide/routing -run '^TestBench' | lines
 

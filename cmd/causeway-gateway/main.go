@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/causeway-mesh/causeway/federation/version"
-	"github.com/causeway-mesh/causeway/gateway/handover"
+	"github.com/causeway-mesh/causeway/gateway/process/handover"
 )
 
 func main() {

@@ -17,8 +17,8 @@ import (
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/admin"
 	"github.com/causeway-mesh/causeway/gateway/admission"
-	"github.com/causeway-mesh/causeway/gateway/handover"
-	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/gateway/process/handover"
+	"github.com/causeway-mesh/causeway/gateway/rules/lasttable"
 )
 
 // process is a gateway from its start on: first it has only an admin endpoint, and

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/causeway-mesh/causeway/gateway/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
 )
 
 const checkEvery, checkTimeout = 500 * time.Millisecond, time.Second

@@ -11,7 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
-	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/gateway/rules/lasttable"
 )
 
 // recordedGateway exposes a gateway by a load balancer, and gives it a zone: a process cluster has only one node.

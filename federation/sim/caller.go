@@ -19,7 +19,7 @@ const (
 )
 
 // caller is the model of one gateway's clients of one service, which make a call in every step. The table and
-// federation/dataplane/degraded decide where it goes; the order in which targets are asked is a model of gateway/balance.
+// federation/dataplane/degraded decide where it goes; the order in which targets are asked is a model of gateway/upstream/balance.
 // Only the world's goroutine uses it.
 type caller struct {
 	cluster, service int

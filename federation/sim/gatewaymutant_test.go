@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-const authorize = "../../gateway/internal/rules/authorize.go"
+const authorize = "../../gateway/rules/authorize.go"
 
 // gatewayMutants are for real gateways. An invariant is the case of their property that must fail.
 var gatewayMutants = []mutant{

@@ -21,9 +21,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admin"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 // TestBenchScrape scrapes a gateway in two states. In the usual one, each service has been served by two

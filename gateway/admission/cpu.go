@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/admission/internal/backlog"
-	"github.com/causeway-mesh/causeway/gateway/internal/sched"
+	"github.com/causeway-mesh/causeway/gateway/process/sched"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/gateway/internal/share"
+	"github.com/causeway-mesh/causeway/gateway/admission/share"
 )
 
 // NoShare is the reason to refuse a service that holds its whole share of memory or descriptors.

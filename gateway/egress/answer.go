@@ -9,11 +9,11 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/answer"
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/pods/answer"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
 )
 
 // watchAnswer watches the client's connection. A call that is not in its cluster's sample may still be in its pod's.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 )
 
 // unreliableEcho echoes a request's path and body, unless it fails in one of several ways. It reports a POST

@@ -7,10 +7,10 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/healthcheck"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/pods/healthcheck"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
 )
 
 // Check sends a drill's check to one cluster, on a client's path but without a caller's identity. It returns nil for a pass.

@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 // Config bounds and times the egress.

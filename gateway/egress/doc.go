@@ -10,7 +10,7 @@
 //	internal/upstream     a pod or a peer gateway is found that accepts
 //	passage.go            TCP: bytes are copied to the connection's end (udpflow.go for UDP)
 //
-// Meanwhile gateway/internal/inflight ends what has lost its access or its place, when review.go asks.
+// Meanwhile gateway/inflight ends what has lost its access or its place, when review.go asks.
 //
 // Sync, Leave, FailedPorts and the reviews may be called from any goroutine.
 //

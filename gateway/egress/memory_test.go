@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 )
 
 // flood is an endpoint that answers GET without end, and how much it could write.

@@ -9,9 +9,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/balance"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream/balance"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 // overload is docs/design/guarantees.md, row 28 in virtual time: region a is gone with all of its traffic,

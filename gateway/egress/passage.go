@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/gateway/internal/answer"
-	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/inflight"
+	"github.com/causeway-mesh/causeway/gateway/pods/answer"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 // passage is a client whose bytes go to what has accepted it.

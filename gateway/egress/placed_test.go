@@ -12,7 +12,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/inflight"
 )
 
 // After a failback long-lived connections follow, in their own time.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
 	"github.com/causeway-mesh/causeway/gateway/socket"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 type destination = upstream.Destination

@@ -11,11 +11,11 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
-	"github.com/causeway-mesh/causeway/gateway/internal/forward"
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/egress/forward"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 // probeEnd bounds how long an endpoint may take to end a connection that brings nothing.

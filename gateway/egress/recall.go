@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/inflight"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
 )
 
 // detour is nil unless a degraded cluster has lost the connection, or it is relayed.

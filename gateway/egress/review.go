@@ -8,7 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
+	"github.com/causeway-mesh/causeway/gateway/inflight"
 )
 
 // How often bandwidth is shared out, and how often this cluster's pods are checked for dead connections.

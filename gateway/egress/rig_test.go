@@ -23,9 +23,9 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/endpoint"
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/internal/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
+	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 	"github.com/causeway-mesh/causeway/internal/polltest"

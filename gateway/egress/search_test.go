@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/balance"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
+	"github.com/causeway-mesh/causeway/gateway/upstream/balance"
 )
 
 // A client whose first choice succeeds costs the choice no memory.

@@ -7,16 +7,16 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/affinity"
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
-	"github.com/causeway-mesh/causeway/gateway/internal/rules"
-	"github.com/causeway-mesh/causeway/gateway/internal/session"
-	"github.com/causeway-mesh/causeway/gateway/internal/tracing"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
+	"github.com/causeway-mesh/causeway/gateway/egress/session"
+	"github.com/causeway-mesh/causeway/gateway/inflight"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/rules"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
+	"github.com/causeway-mesh/causeway/gateway/tracing"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
+	"github.com/causeway-mesh/causeway/gateway/upstream/affinity"
 )
 
 // serve takes one client, and tells gone of its end. What it returns, if anything, is left

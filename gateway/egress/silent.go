@@ -9,11 +9,11 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 const (

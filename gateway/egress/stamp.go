@@ -5,7 +5,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )

@@ -7,13 +7,13 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway/admission"
-	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
-	"github.com/causeway-mesh/causeway/gateway/internal/inflight"
-	"github.com/causeway-mesh/causeway/gateway/internal/udp"
-	"github.com/causeway-mesh/causeway/gateway/internal/upstream"
-	"github.com/causeway-mesh/causeway/gateway/resilience"
+	"github.com/causeway-mesh/causeway/gateway/inflight"
+	"github.com/causeway-mesh/causeway/gateway/process/bulk"
+	"github.com/causeway-mesh/causeway/gateway/proxy/udp"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/upstream"
+	"github.com/causeway-mesh/causeway/gateway/upstream/resilience"
 )
 
 // searchEvery is the least time between two searches of one flow. Without it a client whose

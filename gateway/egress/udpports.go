@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
-	"github.com/causeway-mesh/causeway/gateway/internal/udp"
+	"github.com/causeway-mesh/causeway/gateway/process/bulk"
+	"github.com/causeway-mesh/causeway/gateway/proxy/udp"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 

@@ -2,7 +2,7 @@
 // their streams to local endpoints.
 //
 // It owns what an authenticated peer may open, and how much of it. It leaves unauthenticated and relayed
-// connections to gateway/internal/dispatch, the frames to gateway/tunnel and the identity of a peer to
+// connections to gateway/ingress/dispatch, the frames to gateway/tunnel and the identity of a peer to
 // federation/trust/identity.
 //
 // Announce, Review and Drop may be called from any goroutine.

@@ -18,8 +18,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
-	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
-	"github.com/causeway-mesh/causeway/gateway/internal/httpproxy"
+	"github.com/causeway-mesh/causeway/gateway/ingress/dispatch"
+	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )

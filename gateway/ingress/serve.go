@@ -7,9 +7,9 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
-	"github.com/causeway-mesh/causeway/gateway/internal/transit"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
+	"github.com/causeway-mesh/causeway/gateway/tunnel/transit"
 )
 
 // Serve answers a stream that a peer opens on a tunnel of either direction; id is

@@ -12,7 +12,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/trust/pki"
-	"github.com/causeway-mesh/causeway/gateway/internal/dispatch"
+	"github.com/causeway-mesh/causeway/gateway/ingress/dispatch"
 	"github.com/causeway-mesh/causeway/internal/testport"
 )
 

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callclass"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/callclass"
 )
 
 // AnswerTotals counts what callers have got from one cluster. The counts only grow, and may wrap around.

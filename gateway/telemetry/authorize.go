@@ -4,7 +4,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/contain"
 )
 
 // reasonPanic refuses a call whose access rules could not be evaluated.

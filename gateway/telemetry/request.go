@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callclass"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/callclass"
 )
 
 // Protocol is what a client has spoken.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/balance"
+	"github.com/causeway-mesh/causeway/gateway/upstream/balance"
 )
 
 // wideLink is a link whose loss and delay change under its connections.

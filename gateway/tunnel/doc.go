@@ -4,7 +4,7 @@
 // It owns the frames, the life of a stream, and the Path to each peer gateway, which joins a pool of
 // tunnels, a dialer and a prober (internal/). Many streams share a data tunnel, each
 // with credit of its own; a heartbeat connection carries none. It leaves to others who may call
-// (gateway/ingress), where to go (gateway/balance) and when to try again elsewhere (gateway/internal/upstream).
+// (gateway/ingress), where to go (gateway/upstream/balance) and when to try again elsewhere (gateway/upstream).
 //
 // A Tunnel, a Stream, a Path and a Set may be used from any goroutine. Run of each blocks until
 // everything it started has ended.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
-	"github.com/causeway-mesh/causeway/gateway/internal/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/contain"
 )
 
 // Type is a frame's type. Unknown ones are skipped and counted, so that a later

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
+	"github.com/causeway-mesh/causeway/gateway/process/bulk"
 )
 
 // longestTurn is how long admission lets a transfer wait.

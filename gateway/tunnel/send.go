@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
+	"github.com/causeway-mesh/causeway/gateway/process/bulk"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/internal/bulk"
+	"github.com/causeway-mesh/causeway/gateway/process/bulk"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"

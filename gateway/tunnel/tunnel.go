@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/gateway/process/worker"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/mux"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/pool"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/internal/tcpinfo"
-	"github.com/causeway-mesh/causeway/gateway/worker"
 )
 
 // helloTimeout bounds how long the peer's HELLO may take after the handshake.

@@ -45,7 +45,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/pki"
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
-	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/gateway/rules/lasttable"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 	"github.com/causeway-mesh/causeway/internal/testport"
 )

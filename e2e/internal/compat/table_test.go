@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/gateway/lasttable"
+	"github.com/causeway-mesh/causeway/gateway/rules/lasttable"
 )
 
 // tableOf loads the kept table of a cluster's gateway. An old table is refused, so it does that in virtual

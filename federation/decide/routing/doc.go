@@ -4,7 +4,7 @@
 //
 // It owns the order of targets and the reasons for it. It leaves to others how
 // the inputs came about, what a table holds (federation/dataplane/table), how it travels, and what a
-// gateway makes of its own evidence at the moment of a connection (gateway/balance).
+// gateway makes of its own evidence at the moment of a connection (gateway/upstream/balance).
 //
 // Everything is a pure function of its arguments: no I/O, no clock, no
 // randomness, no goroutine; callable from anywhere at once. Results share no

@@ -122,7 +122,7 @@ func (f *fleet) pick(g gateway, now time.Duration, k degraded.Kind) int {
 	return first
 }
 
-// pick is a model of gateway/balance.
+// pick is a model of gateway/upstream/balance.
 func (g gateway) pick(now time.Duration, k degraded.Kind, d dice) int {
 	turn := degraded.Own
 	for i, t := range g.targets {

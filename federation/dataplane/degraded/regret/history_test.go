@@ -198,7 +198,7 @@ func (s *stage) call(now time.Duration) played {
 	return p
 }
 
-// order is a model of gateway/balance: the target that takes a call, then those that would as a fallback, then the rest.
+// order is a model of gateway/upstream/balance: the target that takes a call, then those that would as a fallback, then the rest.
 func (s *stage) order(g gateway, now time.Duration, k degraded.Kind) []int {
 	order := []int{g.pick(now, k, s.dice)}
 	for _, all := range []bool{false, true} {

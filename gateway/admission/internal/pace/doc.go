@@ -3,7 +3,7 @@
 // A process that uses all of its quota or share is stopped by the kernel for most of each period, and every call waits
 // with it. No order of work inside the process helps then. So once rounds keep being late, the process's CPU time gets a
 // limit below what it could have, and transfers move only within that. Ports share what is left by weight,
-// in pieces of gateway/internal/bulk.
+// in pieces of gateway/process/bulk.
 //
 // The package has no clock, lock or goroutine. It leaves those, and the end of a round, to gateway/admission.
 //

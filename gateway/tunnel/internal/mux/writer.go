@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/internal/sched"
-	"github.com/causeway-mesh/causeway/gateway/internal/tlsconn"
-	"github.com/causeway-mesh/causeway/gateway/worker"
+	"github.com/causeway-mesh/causeway/gateway/process/sched"
+	"github.com/causeway-mesh/causeway/gateway/process/worker"
+	"github.com/causeway-mesh/causeway/gateway/socket/tlsconn"
 )
 
 // ErrCanceled is returned by a Write that was called off before its turn. Nothing was written.

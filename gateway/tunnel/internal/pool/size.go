@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/worker"
+	"github.com/causeway-mesh/causeway/gateway/process/worker"
 )
 
 const (
