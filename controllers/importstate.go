@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )

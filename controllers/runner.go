@@ -26,13 +26,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
-	"github.com/causeway-mesh/causeway/controllers/export"
-	"github.com/causeway-mesh/causeway/controllers/internal/compact"
-	"github.com/causeway-mesh/causeway/controllers/internal/dnswatch"
-	"github.com/causeway-mesh/causeway/controllers/internal/leadership"
-	"github.com/causeway-mesh/causeway/controllers/internal/lenient"
-	"github.com/causeway-mesh/causeway/controllers/internal/monitor"
-	"github.com/causeway-mesh/causeway/controllers/internal/slicewatch"
+	"github.com/causeway-mesh/causeway/controllers/runtime/compact"
+	"github.com/causeway-mesh/causeway/controllers/runtime/leadership"
+	"github.com/causeway-mesh/causeway/controllers/runtime/lenient"
+	"github.com/causeway-mesh/causeway/controllers/runtime/slicewatch"
+	"github.com/causeway-mesh/causeway/controllers/service/export"
+	"github.com/causeway-mesh/causeway/controllers/setup/dnswatch"
+	"github.com/causeway-mesh/causeway/controllers/setup/monitor"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 

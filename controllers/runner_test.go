@@ -16,7 +16,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/crds"
+	"github.com/causeway-mesh/causeway/controllers/setup/crds"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/causeway-mesh/causeway/controllers/preflight"
+	"github.com/causeway-mesh/causeway/controllers/setup/preflight"
 )
 
 const (

@@ -118,7 +118,7 @@ func TestImportsPointOneWay(t *testing.T) {
 func TestImportRulesFindABreach(t *testing.T) {
 	for of, imported := range map[string]string{
 		"federation":                           "federation/decide/routing",
-		"federation/engine":                    "controllers/export",
+		"federation/engine":                    "controllers/service/export",
 		"gateway/egress":                       "k8s.io/client-go/kubernetes",
 		"gateway/ingress":                      "federation/decide/routing",
 		"federation/dataplane/routefeed":       "federation/decide/routing",
@@ -127,12 +127,12 @@ func TestImportRulesFindABreach(t *testing.T) {
 		"federation/gossip/internal/healthlog": "github.com/hashicorp/memberlist",
 		"federation/adminapi":                  "k8s.io/client-go/rest",
 		"apis/federation":                      "federation",
-		"controllers/export":                   "gateway/tunnel",
+		"controllers/service/export":           "gateway/tunnel",
 		"cmd/causewayctl":                      "e2e/testbed",
 		"federation/decide/routing":            "net",
 		"federation/decide/liveness":           "github.com/hashicorp/memberlist",
 		"federation/decide/rollout":            "federation/decide/routing",
-		"controllers/federation":               "go.etcd.io/etcd/client/v3",
+		"controllers/member/federation":        "go.etcd.io/etcd/client/v3",
 		"cmd/internal/install":                 "helm.sh/helm/v4/pkg/action",
 		"e2e/mesh":                             "sigs.k8s.io/controller-runtime/pkg/client",
 	} {

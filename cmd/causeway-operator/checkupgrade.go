@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/causeway-mesh/causeway/controllers/upgrade"
+	"github.com/causeway-mesh/causeway/controllers/setup/upgrade"
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 

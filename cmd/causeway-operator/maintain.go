@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers"
-	"github.com/causeway-mesh/causeway/controllers/cleanup"
-	"github.com/causeway-mesh/causeway/controllers/crds"
+	"github.com/causeway-mesh/causeway/controllers/setup/cleanup"
+	"github.com/causeway-mesh/causeway/controllers/setup/crds"
 )
 
 // crdsCommand is what the chart runs before an upgrade.

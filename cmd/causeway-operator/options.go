@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/sever"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/internal/hostdial"
-	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // options are the operator's flags; the environment gives what a pod knows of

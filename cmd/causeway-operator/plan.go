@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/policy"
+	"github.com/causeway-mesh/causeway/controllers/traffic/policy"
 	"github.com/causeway-mesh/causeway/federation"
 )
 

@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/causeway-mesh/causeway/controllers/callers"
+	"github.com/causeway-mesh/causeway/controllers/service/callers"
 	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )

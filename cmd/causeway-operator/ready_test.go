@@ -21,7 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/causeway-mesh/causeway/controllers"
-	"github.com/causeway-mesh/causeway/controllers/callers"
+	"github.com/causeway-mesh/causeway/controllers/service/callers"
 	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )

@@ -22,8 +22,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers"
-	"github.com/causeway-mesh/causeway/controllers/callers"
-	"github.com/causeway-mesh/causeway/controllers/memory"
+	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
+	"github.com/causeway-mesh/causeway/controllers/service/callers"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 	"github.com/causeway-mesh/causeway/federation/dataplane/callerfeed"

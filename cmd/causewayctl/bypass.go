@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 )
 
 type bypassFlags struct {

@@ -19,8 +19,8 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/cmd/internal/inspect"
 	"github.com/causeway-mesh/causeway/controllers"
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 )

@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/condition"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 

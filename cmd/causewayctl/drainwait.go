@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/condition"
+	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
 )
 
 // equalDrain returns an active drain that is equivalent to want and lasts at least as long, or nil. The drain may end

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/drillclient"
-	"github.com/causeway-mesh/causeway/controllers/drillreport"
+	"github.com/causeway-mesh/causeway/cmd/internal/drillclient"
+	"github.com/causeway-mesh/causeway/cmd/internal/drillreport"
 )
 
 func drillCommand(f *flags) *cobra.Command {

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/serviceexport"
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 	"github.com/causeway-mesh/causeway/federation"
 )
 

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/rolloutclient"
+	"github.com/causeway-mesh/causeway/cmd/internal/rolloutclient"
 )
 
 // rolloutFlags are shared by the rollout commands.

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/cmd/internal/rolloutclient"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/rolloutclient"
 )
 
 // checkout is a policy in its third version, in the first of two waves.

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/causeway-mesh/causeway/internal/tenantlabels"
+	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
 )
 
 // tenantClient gives what it creates in tenants' namespaces the labels of the chart's tenantLabels, unless the object has its own.

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	"github.com/causeway-mesh/causeway/internal/tenantlabels"
+	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
 )
 
 func TestWhatACommandCreatesForATenantGetsTheClustersLabels(t *testing.T) {

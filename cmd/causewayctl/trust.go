@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	rotator "github.com/causeway-mesh/causeway/controllers/rotation"
+	rotator "github.com/causeway-mesh/causeway/controllers/member/rotation"
 	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/causeway-mesh/causeway/controllers/cleanup"
+	"github.com/causeway-mesh/causeway/controllers/setup/cleanup"
 )
 
 func uninstallCommand(f *flags) *cobra.Command {

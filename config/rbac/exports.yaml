@@ -1,5 +1,5 @@
 # Rendered from config/chart by `make generate`: edit there.
-# An annotation that the operator cannot read closes the service (controllers/export), so it is refused first.
+# An annotation that the operator cannot read closes the service (controllers/service/export), so it is refused first.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

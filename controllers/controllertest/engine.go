@@ -39,7 +39,7 @@ func NewEngine(t testing.TB, epoch uint64) (e *engine.Engine, stop func()) {
 	return e, run(t, e.Run)
 }
 
-// Join gives an engine the settings of a member, as controllers/federation does,
+// Join gives an engine the settings of a member, as controllers/member/federation does,
 // and waits until it is registered or refused for its name.
 func (s *Store) Join(e *engine.Engine, name federation.ClusterName) {
 	s.t.Helper()

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"

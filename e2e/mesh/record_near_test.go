@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
-	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 // labelTenants restarts the recorded cluster's operators with one fixed label, and one that is copied from the namespace.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	rotator "github.com/causeway-mesh/causeway/controllers/rotation"
+	rotator "github.com/causeway-mesh/causeway/controllers/member/rotation"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"

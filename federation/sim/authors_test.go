@@ -194,7 +194,7 @@ func original(policies []*federation.Policy, id federation.PolicyID) *federation
 	return nil
 }
 
-// reconcilePolicy is controllers/policy.
+// reconcilePolicy is controllers/traffic/policy.
 func (w *authorWorld) reconcilePolicy(c *authorCluster) {
 	if _, revoked := c.view.Revoked[c.policyID()]; revoked && c.object != nil {
 		c.object.refused = true
@@ -303,7 +303,7 @@ func exportOf(c *authorCluster, exports map[federation.ServiceName][]federation.
 	return federation.Fence{}, false
 }
 
-// reconcileExport is controllers/export and the store's PutExport.
+// reconcileExport is controllers/service/export and the store's PutExport.
 func (w *authorWorld) reconcileExport(c *authorCluster) {
 	want := c.view.Fences[fencedService]
 	have, seen := exportOf(c, c.view.Exports)

@@ -18,8 +18,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/policy"
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/traffic/policy"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"

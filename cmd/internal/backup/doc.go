@@ -3,7 +3,7 @@
 //
 // It owns the content of a backup and its file. It leaves the encryption to age, the checks and the order of
 // an installation to cmd/internal/install, and the acceptance of the empty policy store to
-// controllers/builtinstore.
+// controllers/member/builtinstore.
 //
 // Any goroutine may call it.
 //

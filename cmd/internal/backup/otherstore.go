@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )

@@ -11,8 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/memory"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
 )
 
 // minDrain is the least that a Drain's spec.for may be.

@@ -10,8 +10,8 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
 )
 
 // Binding is a Service with the annotation api.AnnotationImport, or one that may need it: it has the name of an

@@ -6,7 +6,7 @@ import (
 
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 )
 
 // checkDirectConnections warns of connections that are older than a fence, and pass no gateway.

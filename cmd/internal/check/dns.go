@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 )
 
 func checkDNS(j judge) []Result {

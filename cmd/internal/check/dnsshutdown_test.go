@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 )
 
 func TestAHastyClusterDNSIsNamedWhereNodesCanBeDrained(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/platform"
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
-	"github.com/causeway-mesh/causeway/controllers/preflight"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/setup/preflight"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"

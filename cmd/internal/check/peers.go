@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/sets"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 )
 
 var (

@@ -3,7 +3,7 @@ package check
 import (
 	"testing"
 
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 )
 
 func TestTheCostOfALostRegionIsAnAdvisoryWarning(t *testing.T) {

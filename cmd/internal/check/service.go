@@ -11,7 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )

@@ -11,8 +11,8 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/removal"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/removal"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/removal"
-	"github.com/causeway-mesh/causeway/controllers/tokenstore"
+	"github.com/causeway-mesh/causeway/controllers/member/removal"
+	"github.com/causeway-mesh/causeway/controllers/member/tokenstore"
 	"github.com/causeway-mesh/causeway/federation"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
-	rotations "github.com/causeway-mesh/causeway/controllers/rotation"
+	rotations "github.com/causeway-mesh/causeway/controllers/member/rotation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )

@@ -14,7 +14,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/preflight"
+	"github.com/causeway-mesh/causeway/controllers/setup/preflight"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 

@@ -12,7 +12,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/rotation"
+	"github.com/causeway-mesh/causeway/controllers/member/rotation"
 	"github.com/causeway-mesh/causeway/federation/trust/pki"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )

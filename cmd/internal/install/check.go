@@ -17,8 +17,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 )
 
 // refusal lists faults that were found before anything was changed; nil if there are none.

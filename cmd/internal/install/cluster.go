@@ -25,9 +25,9 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/platform"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 	"github.com/causeway-mesh/causeway/controllers"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/memory"
-	"github.com/causeway-mesh/causeway/controllers/removal"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/removal"
+	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )

@@ -15,7 +15,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/crds"
+	"github.com/causeway-mesh/causeway/controllers/setup/crds"
 )
 
 // markTimeout is how long the marking of new CRDs goes on after an interruption.

@@ -22,8 +22,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 )
 
 // initWith plans `init --context us-east --federation prod` with further options.

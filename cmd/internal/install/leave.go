@@ -18,8 +18,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/cleanup"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/setup/cleanup"
 	"github.com/causeway-mesh/causeway/internal/crddeletion"
 )
 

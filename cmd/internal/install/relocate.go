@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
-	"github.com/causeway-mesh/causeway/controllers/tokenstore"
+	"github.com/causeway-mesh/causeway/controllers/member/tokenstore"
 	"github.com/causeway-mesh/causeway/federation"
 )
 

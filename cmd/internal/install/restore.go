@@ -17,8 +17,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/backup"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/upgrade"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/setup/upgrade"
 )
 
 // PlanRestore plans the installation of a founder from its backup. The options change the values that it had.

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 )
 
 const (

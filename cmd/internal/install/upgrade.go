@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
-	"github.com/causeway-mesh/causeway/controllers/upgrade"
+	"github.com/causeway-mesh/causeway/controllers/setup/upgrade"
 )
 
 // UpgradeOptions describe an upgrade to the embedded chart.

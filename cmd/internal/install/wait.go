@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/preflight"
+	"github.com/causeway-mesh/causeway/controllers/setup/preflight"
 )
 
 const (

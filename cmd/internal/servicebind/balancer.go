@@ -7,7 +7,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 )
 
 // refuseBalancer refuses a Service from whose endpoints a cloud's load balancer takes pods as its targets.

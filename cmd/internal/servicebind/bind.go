@@ -30,10 +30,10 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/internal/tenantlabels"
 )
 
 var errNotInstalled = errors.New("this cluster has no ServiceImports, so Causeway is not installed: check --context")

@@ -11,9 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
 	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
 	"github.com/causeway-mesh/causeway/cmd/internal/serviceexport"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 

@@ -15,8 +15,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 )
 
 // endpoints lead to the old pod. With a leader they are as Patroni writes them.

@@ -23,7 +23,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/export"
+	"github.com/causeway-mesh/causeway/controllers/service/export"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"

@@ -20,8 +20,8 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 	"github.com/causeway-mesh/causeway/internal/polltest"
 )
 
@@ -73,12 +73,12 @@ func (r *rig) annotate(o client.Object, key, value string) {
 	r.patch(o, fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, key, value))
 }
 
-// needs writes what controllers/internal/gatewayneed would.
+// needs writes what controllers/service/gatewayneed would.
 func (r *rig) needs(list string) {
 	r.annotate(&mcs.ServiceImport{ObjectMeta: r.meta("db")}, boundservice.AnnotationNeeds, list)
 }
 
-// gateways writes what controllers/serviceimport would. The last gateway stays in its slices either way.
+// gateways writes what controllers/service/serviceimport would. The last gateway stays in its slices either way.
 func (r *rig) gateways(there bool) {
 	var i mcs.ServiceImport
 	r.must(kube.Get(r.Context(), r.key, &i))

@@ -27,9 +27,9 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/inspect"
 	"github.com/causeway-mesh/causeway/cmd/internal/servicebind"
 	"github.com/causeway-mesh/causeway/cmd/internal/serviceexport"
-	"github.com/causeway-mesh/causeway/controllers/clusterdns"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
+	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 	"github.com/causeway-mesh/causeway/internal/polltest"
@@ -45,7 +45,7 @@ const (
 
 var always = servicebind.Options{Always: true}
 
-// rig is a namespace with a pod of each release, and the import db as controllers/serviceimport writes it.
+// rig is a namespace with a pod of each release, and the import db as controllers/service/serviceimport writes it.
 type rig struct {
 	*testing.T
 	key  client.ObjectKey

@@ -17,7 +17,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 )
 
 // survey has the objects of all bindings of a namespace or a cluster, from one list of each kind.

@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 )
 
 // DefaultSteady outlasts the 8 s for which an operator that has just started keeps the addresses of earlier gateways.

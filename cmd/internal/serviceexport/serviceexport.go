@@ -1,7 +1,7 @@
 // Package serviceexport creates and deletes a ServiceExport, and waits for the operator's answer.
 // It is behind `causewayctl export` and `unexport`.
 //
-// It leaves the export itself to controllers/export. Any goroutine may call it, and a call can be repeated.
+// It leaves the export itself to controllers/service/export. Any goroutine may call it, and a call can be repeated.
 package serviceexport
 
 import (
@@ -22,7 +22,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/httpport"
-	"github.com/causeway-mesh/causeway/controllers/boundservice"
+	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 	"github.com/causeway-mesh/causeway/federation"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )

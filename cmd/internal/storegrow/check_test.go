@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 	"github.com/causeway-mesh/causeway/federation"
 )
 

@@ -19,8 +19,8 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/amend"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
 	"github.com/causeway-mesh/causeway/cmd/internal/storegrow"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 )

@@ -15,9 +15,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/builtinstore"
-	"github.com/causeway-mesh/causeway/controllers/memory"
-	"github.com/causeway-mesh/causeway/controllers/tokenstore"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/controllers/member/tokenstore"
+	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/internal/testport"
 )

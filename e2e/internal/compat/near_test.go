@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/causeway-mesh/causeway/internal/tenantlabels"
+	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
 )
 
 // nearData is sessionData with what e2e/mesh/record_near_test.go adds.

@@ -12,7 +12,7 @@ import (
 func TestCommandJSON(t *testing.T) {
 	t.Parallel()
 	of := func(t *testing.T, tree string) documents {
-		return loadSource(t, tree, "cmd/causewayctl", "controllers/drillreport").outputs().sorted()
+		return loadSource(t, tree, "cmd/causewayctl", "cmd/internal/drillreport").outputs().sorted()
 	}
 	now := of(t, today)
 	reportUnlisted(t, lostDocuments(interfaceOf(t, "output", of), now))

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/memory"
+	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
 	"github.com/causeway-mesh/causeway/federation/policystore/server"

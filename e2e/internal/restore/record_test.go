@@ -23,7 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/memory"
+	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
 )
 
 var recordTo = flag.String("record", "", "directory for the data; `hack/compat.sh record` gives it")

@@ -3,7 +3,7 @@
 // to each gateway, on the connection of the route feed.
 //
 // It owns the wire format, the lease, and the rule which operator a gateway believes. It leaves
-// the watch of pods to controllers/callers, and what a caller may do to federation/dataplane/access.
+// the watch of pods to controllers/service/callers, and what a caller may do to federation/dataplane/access.
 //
 // All methods may be called from any goroutine, except that Publisher.Run is called once.
 //

@@ -1,7 +1,7 @@
 // Package jointoken is the token with which an author of a federation invites one cluster.
 //
 // It owns the token's content and its text form. It leaves the inviter's record of a token to
-// controllers/tokenstore, and redemption to federation/trust/join.
+// controllers/member/tokenstore, and redemption to federation/trust/join.
 //
 // A Token is a value: any goroutine may use it.
 //

@@ -3,7 +3,7 @@
 //
 // It owns the signed Update, the Statement in a cluster's registration, the rule by which a member follows
 // updates, the verdict on each member, and the list of certificates with their ages. It leaves objects,
-// issuers and the order of steps to controllers/rotation.
+// issuers and the order of steps to controllers/member/rotation.
 //
 // It is pure: any goroutine may call it.
 //

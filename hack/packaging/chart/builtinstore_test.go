@@ -24,7 +24,7 @@ const (
 )
 
 // withStore renders all but the store's cert-manager objects, which it returns as text. The tests of
-// controllers/builtinstore give those to cert-manager.
+// controllers/member/builtinstore give those to cert-manager.
 func withStore(t *testing.T, texts ...string) (objects []object, certificates string) {
 	t.Helper()
 	files, err := chart.Render(load(t), values(t, append([]string{required}, texts...)...), cluster)

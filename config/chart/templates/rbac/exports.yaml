@@ -18,7 +18,7 @@ variables:
     expression: "'. To apply it all the same, add the annotation federation.causeway.dev/skip-validation=true'"
 {{- end }}
 {{- $name := "[[:space:]]*[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?[[:space:]]*" -}}
-# An annotation that the operator cannot read closes the service (controllers/export), so it is refused first.
+# An annotation that the operator cannot read closes the service (controllers/service/export), so it is refused first.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

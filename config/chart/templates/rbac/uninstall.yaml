@@ -1,4 +1,4 @@
-{{- /* Both policies judge variables.federation. controllers/cleanup has the same exceptions. */}}
+{{- /* Both policies judge variables.federation. controllers/setup/cleanup has the same exceptions. */}}
 {{- define "causeway.uninstallRule" -}}
 - name: refusals
   expression: >-

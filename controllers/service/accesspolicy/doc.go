@@ -1,0 +1,17 @@
+// Package accesspolicy puts this cluster's AccessPolicies in force.
+//
+// It owns which version of each policy is in force, and the policies' status. It leaves to the engine
+// which rules a service gets, to controllers/service/export what importers are told, and enforcement to the gateways.
+//
+// It runs on the leader only. It lists and watches the policies itself, and not through the manager's
+// cache: that would keep all controllers from starting without the CRD or the right to read it, and may be
+// behind when a standby takes over.
+//
+// Invariants:
+//  1. A leader term publishes no route table before it has listed the policies and judged each.
+//  2. A refused spec never replaces an accepted one for a service that both select. The accepted one is
+//     kept in the status, so that it outlasts the process.
+//  3. A service that the latest spec selects is governed by the policy, even if that spec is refused.
+//  4. A name that has been accepted in a policy never causes that policy to be refused.
+//  5. Enforcing a change never waits for a status to be written.
+package accesspolicy

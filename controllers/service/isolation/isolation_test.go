@@ -1,0 +1,64 @@
+package isolation_test
+
+import (
+	"os"
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/controllers/service/isolation"
+)
+
+var kube client.Client
+
+func TestMain(m *testing.M) { os.Exit(controllertest.RunWith(m, &kube)) }
+
+func TestWhichPoliciesIsolateAService(t *testing.T) {
+	const byTier, denyAll = "podSelector: {matchLabels: {tier: data}}", "podSelector: {}"
+	for name, c := range map[string]struct {
+		specs               []string
+		noPod               bool
+		isolated, uncertain bool
+	}{
+		"none":                              {},
+		"the namespace's default":           {specs: []string{denyAll}, isolated: true},
+		"a label that only the pod has":     {specs: []string{byTier}, isolated: true},
+		"other pods":                        {specs: []string{"podSelector: {matchLabels: {app: other}}"}},
+		"egress alone":                      {specs: []string{"{podSelector: {}, policyTypes: [Egress]}"}},
+		"beside one that admits everything": {specs: []string{denyAll, "{podSelector: {}, ingress: [{}]}"}},
+		"by the selector, before any pod":   {specs: []string{"podSelector: {matchLabels: {app: db}}"}, noPod: true, isolated: true, uncertain: true},
+		"by a label, before any pod":        {specs: []string{byTier}, noPod: true, uncertain: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			namespace := controllertest.Namespace(t, kube, "shop")
+			for i, spec := range c.specs {
+				p := &networkingv1.NetworkPolicy{Namespace: namespace, Name: string(rune('a' + i))}
+				if err := yaml.UnmarshalStrict([]byte(spec), &p.Spec); err != nil {
+					t.Fatal(err)
+				}
+				controllertest.Create(t, kube, p)
+			}
+			if !c.noPod {
+				controllertest.Create(t, kube, &corev1.Pod{
+					Namespace: namespace, Name: "db-0", Labels: map[string]string{"app": "db", "tier": "data"},
+					Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "db", Image: "db"}}},
+				})
+			}
+			service := &corev1.Service{Namespace: namespace, Name: "db", Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "db"}}}
+			endpoints := []discoveryv1.EndpointSlice{{Namespace: namespace, Endpoints: []discoveryv1.Endpoint{
+				{TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "a-deleted-one"}, Conditions: discoveryv1.EndpointConditions{Terminating: new(true)}},
+				{TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "db-0"}},
+			}}}
+			got, err := isolation.Find(t.Context(), kube, kube, service, endpoints)
+			if err != nil || slices.Equal(got.Policies, []string{"a"}) != c.isolated || got.Uncertain != c.uncertain {
+				t.Errorf("got %+v, %v", got, err)
+			}
+		})
+	}
+}
