@@ -24,10 +24,10 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/member/admission"
 	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/member/charter"
 	"github.com/causeway-mesh/causeway/controllers/member/federation"
+	"github.com/causeway-mesh/causeway/controllers/member/invite"
 	"github.com/causeway-mesh/causeway/controllers/member/removal"
 	"github.com/causeway-mesh/causeway/controllers/member/rotation"
 	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
@@ -106,7 +106,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 	return []Controller{
 		healer,
 		store,
-		admission.NewController(admission.Deps{Client: healer.Client(), Reader: healer, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
+		invite.NewController(invite.Deps{Client: healer.Client(), Reader: healer, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
 		removal.NewController(removal.Deps{Client: mgr.GetClient(), Events: recorder, Engine: d.Engine, Store: store}),
 		charters,
 		federation.NewController(federation.Deps{

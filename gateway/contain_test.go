@@ -17,7 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/admin"
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 func TestAServiceThatLeaksConnectionsLeavesOthersAShare(t *testing.T) {
@@ -58,7 +58,7 @@ func TestAServiceThatLeaksConnectionsLeavesOthersAShare(t *testing.T) {
 
 // Failpoints are the process's, so this test is not parallel.
 func TestAPanicCostsOneCall(t *testing.T) {
-	const panics = "causeway_gateway_panics_total"
+	const panicsMetric = "causeway_gateway_panics_total"
 	s := throughPair.routed(t)
 	s.setRules(t, prefixRule("", s.parent.only()))
 	bystanders := []*httpClient{s.client(t, http1), s.client(t, h2c)}
@@ -69,13 +69,13 @@ func TestAPanicCostsOneCall(t *testing.T) {
 	}
 	serves(t)
 	for _, c := range []struct {
-		site    contain.Site
+		site    panics.Site
 		version httpVersion
 		status  int // 0 is no response
-	}{{contain.HTTP1, http1, 0}, {contain.HTTP2, h2c, 0}, {contain.Route, h2c, 500}, {contain.Access, http1, 403}} {
+	}{{panics.HTTP1, http1, 0}, {panics.HTTP2, h2c, 0}, {panics.Route, h2c, 500}, {panics.Access, http1, 403}} {
 		t.Run(c.site.String(), func(t *testing.T) {
-			before, seen, status := s.sum(t, panics, c.site.String()), len(s.parent.seen()), 0
-			contain.Inject(c.site)
+			before, seen, status := s.sum(t, panicsMetric, c.site.String()), len(s.parent.seen()), 0
+			panics.Inject(c.site)
 			victim := s.client(t, c.version)
 			if response, err := victim.Get(victim.url); err == nil {
 				status = response.StatusCode
@@ -85,19 +85,19 @@ func TestAPanicCostsOneCall(t *testing.T) {
 				t.Errorf("status %d, want %d", status, c.status)
 			}
 			s.parent.wantRequests(t, seen)
-			s.awaitSum(t, before+1, panics, c.site.String())
+			s.awaitSum(t, before+1, panicsMetric, c.site.String())
 			serves(t)
 		})
 	}
-	for _, site := range []contain.Site{contain.Tunnel, contain.Handshake} {
+	for _, site := range []panics.Site{panics.Tunnel, panics.Handshake} {
 		t.Run(site.String(), func(t *testing.T) {
-			before := s.sum(t, panics, site.String())
-			if contain.Inject(site); site == contain.Tunnel {
+			before := s.sum(t, panicsMetric, site.String())
+			if panics.Inject(site); site == panics.Tunnel {
 				s.once(t, http1, http.MethodGet, "/") // it may be retried on another tunnel
 			} else {
 				_, _ = ask(s.exporter.address)
 			}
-			s.awaitSum(t, before+1, panics, site.String())
+			s.awaitSum(t, before+1, panicsMetric, site.String())
 			serves(t)
 		})
 	}

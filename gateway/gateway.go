@@ -25,9 +25,9 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/ingress"
 	"github.com/causeway-mesh/causeway/gateway/limits"
 	"github.com/causeway-mesh/causeway/gateway/peers"
-	"github.com/causeway-mesh/causeway/gateway/pods/look"
-	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/pods/picker"
+	"github.com/causeway-mesh/causeway/gateway/pods/precheck"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/process/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/rules"
 	"github.com/causeway-mesh/causeway/gateway/sweep"
@@ -56,9 +56,9 @@ type Gateway struct {
 	feed     *routefeed.Client
 	callers  *callerfeed.Registry
 	drills   *fault.Injector
-	looks    *look.Looker
+	looks    *precheck.Looker
 	recorder *telemetry.Recorder
-	pods     *podwatch.Watch
+	pods     *picker.Watch
 	tracer   *tracing.Tracer // nil without traces and access log
 	watchdog watchdog.Watchdog
 	cpu      cpuMeter
@@ -84,8 +84,8 @@ func New(cfg Config, deps Deps) (*Gateway, error) {
 	g.calls = &inflight.Registry{Rules: g.rules, Caller: g.callers.Lookup, Recorder: g.recorder}
 	registerCertificateMetrics(deps.Metrics, deps.Identity)
 	deps.Metrics.MustRegister(g.rules.LeaseMetrics(), g.cpuMetric())
-	contain.ReportTo(deps.Log, deps.Metrics)
-	g.pods = podwatch.New(deps.Log.With("room", "podwatch"))
+	panics.ReportTo(deps.Log, deps.Metrics)
+	g.pods = picker.New(deps.Log.With("room", "podwatch"))
 	g.pods.Room = deps.Room
 	g.makeBudget()
 	g.makeDrills()
@@ -279,7 +279,7 @@ func (g *Gateway) onOpen(in *tunnel.Incoming) {
 
 // makeDrills gives drills what they break and measure.
 func (g *Gateway) makeDrills() {
-	g.looks = look.New(g.Table, g.pods, func() { g.feed.Poke() })
+	g.looks = precheck.New(g.Table, g.pods, func() { g.feed.Poke() })
 	g.drills = fault.New(fault.Deps{
 		Instance: g.cfg.Instance, Now: g.now, Table: g.Table,
 		Connections: func(visit func(federation.ClusterName, string, net.Conn) error) { g.sweeper.Connections(visit) },

@@ -78,12 +78,12 @@ bench-routing: prerequisites ## speed of route computation, and of picking a tar
 
 .PHONY: bench-pods
 bench-pods: prerequisites ## CPU time of picking one of 30 and of 3,000 pods, with affinity and with failing pods
-	@go test -tags bench -count=1 -v ./gateway/pods/podwatch -run '^TestBenchPick$$' | $(GOSSIP_LINES)
+	@go test -tags bench -count=1 -v ./gateway/pods/picker -run '^TestBenchPick$$' | $(GOSSIP_LINES)
 
 .PHONY: bench-redis
 bench-redis: proxies ## time until a health check finds a frozen Redis, compared with haproxy's redis-check; needs micromamba
 	@hack/databases.sh
-	@PATH=$$PATH:/usr/sbin go test -tags bench -count=1 -v ./gateway/pods/podwatch -run '^TestBenchHungRedis$$' | $(GOSSIP_LINES)
+	@PATH=$$PATH:/usr/sbin go test -tags bench -count=1 -v ./gateway/pods/picker -run '^TestBenchHungRedis$$' | $(GOSSIP_LINES)
 
 # Wall clock, both sides in one run; the processor time of each beside it. PUTS (200) and STORMS (3) make it longer.
 .PHONY: bench-policy

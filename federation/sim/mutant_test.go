@@ -66,25 +66,25 @@ var mutants = []mutant{
 		{"../gossip/config.go", "SilenceAfter:      450 * time.Millisecond", "SilenceAfter:      100 * time.Millisecond"},
 	}},
 	{"an owner is given half a second to speak", "no false verdict", false, []edit{
-		{"../liveness/evidence.go", "StatementMaxAge = 5 * time.Second", "StatementMaxAge = 500 * time.Millisecond"},
+		{"../decide/liveness/evidence.go", "StatementMaxAge = 5 * time.Second", "StatementMaxAge = 500 * time.Millisecond"},
 	}},
 	{"a silent path counts as up", "no verdict without proof", false, []edit{
-		{"../liveness/paths.go", "		s.state = table.PathDown\n", "		s.state, s.up = table.PathUp, 1\n"},
+		{"../decide/liveness/paths.go", "		s.state = table.PathDown\n", "		s.state, s.up = table.PathUp, 1\n"},
 	}},
 	{"a withdrawing policy keeps", "forbidden", false, []edit{
-		{"../routing/check.go", "return finding{Out, ReasonPartitioned}", "return finding{LastResort, ReasonPathDead}"},
+		{"../decide/routing/check.go", "return finding{Out, ReasonPartitioned}", "return finding{LastResort, ReasonPathDead}"},
 	}},
 	{"the last resort is no target", "never all off", false, []edit{
-		{"../routing/check.go", "c.In, c.LastResort = worst != Out, worst == LastResort", "c.In, c.LastResort = worst != Out && worst != LastResort, false"},
+		{"../decide/routing/check.go", "c.In, c.LastResort = worst != Out, worst == LastResort", "c.In, c.LastResort = worst != Out && worst != LastResort, false"},
 	}},
 	{"another cluster's home is ours", "home first", false, []edit{
-		{"../routing/ground.go", "near: nearness(name == in.Self, home, m)", `near: nearness(name == "c0", home, m)`},
+		{"../decide/routing/ground.go", "near: nearness(name == in.Self, home, m)", `near: nearness(name == "c0", home, m)`},
 	}},
 	{"round trips waver", "quiet", false, []edit{
-		{"../liveness/judge.go", "		RTT: h.RTT, Jitter: h.Jitter,", "		RTT: h.RTT * time.Duration(1+int64(now/time.Second+h.RTT/time.Millisecond)%3), Jitter: h.Jitter,"},
+		{"../decide/liveness/judge.go", "		RTT: h.RTT, Jitter: h.Jitter,", "		RTT: h.RTT * time.Duration(1+int64(now/time.Second+h.RTT/time.Millisecond)%3), Jitter: h.Jitter,"},
 	}},
 	{"the router overlooks a new drain", "drained", false, []edit{
-		{"../routing/router.go", " || !slices.Equal(r.in.Drains, in.Drains)", ""},
+		{"../decide/routing/router.go", " || !slices.Equal(r.in.Drains, in.Drains)", ""},
 	}},
 	{"a new leader counts a drain's time from the start", "drain ends", false, []edit{
 		{"../reconcile/step.go", "	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)\n", ""},
@@ -114,22 +114,22 @@ var mutants = []mutant{
 		{"../reconcile/routes.go", " && next.Same(&t.table)", ""},
 	}},
 	{"no cluster is suspected", "ill is left", false, []edit{
-		{"../degraded/class.go", "func (c *class) review(now time.Duration) {", "func (c *class) review(now time.Duration) {\nreturn"},
+		{"../dataplane/degraded/class.go", "func (c *class) review(now time.Duration) {", "func (c *class) review(now time.Duration) {\nreturn"},
 	}},
 	{"a suspect is left without a comparison", "equally ill", false, []edit{
-		{"../degraded/detect.go", "decision{action: suspect,", "decision{action: leave, symptoms: g.rules.triggers,"},
+		{"../dataplane/degraded/detect.go", "decision{action: suspect,", "decision{action: leave, symptoms: g.rules.triggers,"},
 	}},
 	{"a held cluster gets no trials", "traffic returns", false, []edit{
-		{"../degraded/hold.go", "h.enter(now, OnTrial)", ""},
+		{"../dataplane/degraded/hold.go", "h.enter(now, OnTrial)", ""},
 	}},
 	{"a table marks no last resort", "drains hold", false, []edit{
-		{"../routing/decision.go", "Share: c.Share, LastResort: c.LastResort,", "Share: c.Share,"},
+		{"../decide/routing/decision.go", "Share: c.Share, LastResort: c.LastResort,", "Share: c.Share,"},
 	}},
 	{"a denied region is a last resort", "residency holds", false, []edit{
-		{"../routing/check.go", "			c.Forbidden, c.ForbiddenBy = rule, r.Policy\n			return finding{Out,", "			_ = rule\n			return finding{LastResort,"},
+		{"../decide/routing/check.go", "			c.Forbidden, c.ForbiddenBy = rule, r.Policy\n			return finding{Out,", "			_ = rule\n			return finding{LastResort,"},
 	}},
 	{"a held cluster is left by the ramp", heldGetsNothing, false, []edit{
-		{"../routing/ramp.go", "case !c.In, c.Held && c.Demotion > m.rung:", "case !c.In:"},
+		{"../decide/routing/ramp.go", "case !c.In, c.Held && c.Demotion > m.rung:", "case !c.In:"},
 	}},
 	{"a new leader does not wait for the holds", heldGetsNothing, false, []edit{
 		{"../reconcile/step.go", " && !s.holds.awaited", ""},
@@ -138,7 +138,7 @@ var mutants = []mutant{
 		{"../reconcile/holds.go", "h.Release < release", "h.Release+1 < release"},
 	}},
 	{"a promotion opens early", neverTwoOpen, false, []edit{
-		{"../internal/fence/exporter.go", "if now-e.claimed < Expiry(r.lease) {", "if now-e.claimed < r.lease/2 {"},
+		{"../decide/fence/exporter.go", "if now-e.claimed < Expiry(r.lease) {", "if now-e.claimed < r.lease/2 {"},
 	}},
 	{"a closing is acknowledged before the gateways have closed", neverTwoOpen, false, []edit{
 		{"../reconcile/fences.go", "if !g.Report.Applied.Follows(version) && (", "if false && ("},
@@ -147,13 +147,13 @@ var mutants = []mutant{
 		{"../reconcile/fences.go", "r.Store.Asked-client.Age", "r.Store.Asked"},
 	}},
 	{"a deleted policy leaves no fence", onlyTheLastOpens, false, []edit{
-		{"../internal/fence/writes.go", "return s.keep(p.ID, nil, inForce), ", "return Writes{}, "},
+		{"../decide/fence/writes.go", "return s.keep(p.ID, nil, inForce), ", "return Writes{}, "},
 	}},
 	{"two authors give one number to two clusters", onlyTheLastOpens, false, []edit{
-		{"../internal/fence/writes.go", " || sharesNumber(p, o) {", " {"},
+		{"../decide/fence/writes.go", " || sharesNumber(p, o) {", " {"},
 	}},
 	{"a revoked fence goes before the exporters have lifted", theLastStaysOpen, false, []edit{
-		{"../internal/fence/kept.go", "return is && Stated(", "return false && is && Stated("},
+		{"../decide/fence/kept.go", "return is && Stated(", "return false && is && Stated("},
 	}},
 	{"a dead control plane counts as a dead path", "fail static", false, []edit{
 		{"../health.go", "return k == LinkDown || k == GatewayDown", "return k == ControlPlaneDown || k == LinkDown || k == GatewayDown"},

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/admission/internal/backlog"
-	"github.com/causeway-mesh/causeway/gateway/process/sched"
+	"github.com/causeway-mesh/causeway/gateway/process/batch"
 )
 
 const (
@@ -55,7 +55,7 @@ func (c *CPU) Run(ctx context.Context) error {
 		c.run(ctx, c.CatchUp)
 		return nil
 	}
-	round, err := sched.NewRound()
+	round, err := batch.NewRound()
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/pods/answer"
+	"github.com/causeway-mesh/causeway/gateway/pods/tcpresult"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -18,7 +18,7 @@ import (
 
 // watchAnswer watches the client's connection. A call that is not in its cluster's sample may still be in its pod's.
 func (p *passage) watchAnswer() {
-	p.answer = answer.AtClient(p.client, func(o degraded.Outcome) {
+	p.answer = tcpresult.AtClient(p.client, func(o degraded.Outcome) {
 		p.up.Attempt.Excuse(p.queued + p.up.Lag(p.e.connector))
 		p.up.Attempt.Tell(o)
 		p.count(o)

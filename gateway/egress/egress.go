@@ -17,10 +17,10 @@ import (
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
-	"github.com/causeway-mesh/causeway/gateway/egress/session"
+	"github.com/causeway-mesh/causeway/gateway/egress/downstream"
 	"github.com/causeway-mesh/causeway/gateway/inflight"
 	"github.com/causeway-mesh/causeway/gateway/limits"
-	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/pods/picker"
 	"github.com/causeway-mesh/causeway/gateway/process/bulk"
 	"github.com/causeway-mesh/causeway/gateway/process/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/process/worker"
@@ -67,7 +67,7 @@ type Deps struct {
 	// Tracer makes spans and the access log; nil makes neither.
 	Tracer *tracing.Tracer
 	// Pods finds this cluster's pods that do not answer; nil finds none.
-	Pods *podwatch.Watch
+	Pods *picker.Watch
 	// Now is a monotonic clock whose readings are positive; nil is the time since New.
 	Now func() time.Duration
 }
@@ -85,7 +85,7 @@ type Egress struct {
 	ports     *ports
 	targets   *resilience.Book
 	connector *upstream.Connector
-	sessions  *session.Server
+	sessions  *downstream.Server
 	pipes     pipes
 	// What is under way.
 	shaper inflight.Shaper
@@ -150,10 +150,10 @@ func New(cfg Config, deps Deps) (*Egress, error) {
 			FirstContact: cfg.FirstContact, EndpointTimeout: cfg.EndpointTimeout, SilenceTimeout: cfg.SilenceTimeout},
 		upstream.Deps{Table: deps.Table, Rules: deps.Calls.Rules, HoldStream: deps.Calls.HoldStream, Paths: deps.Paths, Opening: deps.Opening,
 			Recorder: deps.Recorder, Room: deps.Room, Pods: deps.Pods, Caller: deps.Callers.Lookup, Targets: targets, PlanRelays: deps.PlanRelays})
-	e.sessions = session.New(
-		session.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,
+	e.sessions = downstream.New(
+		downstream.Config{ConnectBudget: cfg.ConnectBudget, AttemptSlack: cfg.AttemptSlack, ResponseTimeout: cfg.ResponseTimeout, HeaderTimeout: cfg.HeaderTimeout,
 			LinkAge: cfg.LinkAge, LinkRest: cfg.LinkRest, MaxHeader: cfg.MaxHeader, MaxEarly: cfg.MaxEarly},
-		session.Deps{Table: deps.Table, Connector: e.connector, Calls: deps.Calls, Closer: &e.closer, Shaper: &e.shaper, Paths: deps.Paths,
+		downstream.Deps{Table: deps.Table, Connector: e.connector, Calls: deps.Calls, Closer: &e.closer, Shaper: &e.shaper, Paths: deps.Paths,
 			Recorder: deps.Recorder, Room: deps.Room, Tracer: deps.Tracer, Log: deps.Log, Drained: &e.drained, Go: e.workers.Go, Work: &e.work})
 	return e, nil
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/gateway/inflight"
-	"github.com/causeway-mesh/causeway/gateway/pods/answer"
+	"github.com/causeway-mesh/causeway/gateway/pods/tcpresult"
 	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 	"github.com/causeway-mesh/causeway/gateway/upstream"
@@ -26,7 +26,7 @@ type passage struct {
 	grant     inflight.Grant
 	placement inflight.Placement
 	session   inflight.Session
-	answer    *answer.Watch
+	answer    *tcpresult.Watch
 }
 
 // live carries both directions to their end. Thousands of idle clients wait in it: what

@@ -24,7 +24,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
-	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/pods/picker"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -135,7 +135,7 @@ func (f *far) serve(in *tunnel.Incoming, gateway string) {
 
 func (f *far) serveRequest(in *tunnel.Incoming, address string) {
 	request := in.Request.HTTP
-	f.watched.Do(func() { f.pods.Watch = new(podwatch.Watch) })
+	f.watched.Do(func() { f.pods.Watch = new(picker.Watch) })
 	x, err := f.pods.Open(context.Background(), checkout, httpproxy.Want{Served: table.Served{Endpoints: []string{address}}, HTTP2: request.Version == 2,
 		Repeatable: request.Repeatable, Fresh: request.Fresh, Wait: endpoint.Wait{Patience: time.Minute, Over: func(error) bool { return false }}})
 	if err != nil {

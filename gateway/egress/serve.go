@@ -7,7 +7,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/egress/session"
+	"github.com/causeway-mesh/causeway/gateway/egress/downstream"
 	"github.com/causeway-mesh/causeway/gateway/inflight"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/rules"
@@ -50,7 +50,7 @@ func (e *Egress) serve(ctx context.Context, c *socket.Conn, to destination, gone
 		}
 		tbl = e.deps.Table()   // time has passed
 		route = tbl.Routes[sp] // which has no target if it is gone
-		if session.ReadsUpgrade(&route, head) {
+		if downstream.ReadsUpgrade(&route, head) {
 			if v.upgrade = e.sessions.RouteUpgrade(ctx, tbl, &route, c, head); v.upgrade == nil {
 				v.end()
 				return nil
@@ -86,7 +86,7 @@ type visit struct {
 	handedOver bool
 	// upgrade is set for a WebSocket on a port with rules or a session cookie. parent is the port that it has called,
 	// if a rule has picked another.
-	upgrade *session.Upgrade
+	upgrade *downstream.Upgrade
 	parent  federation.ServicePort
 	// displacedFrom is the cluster that would have got it, if that had served well.
 	displacedFrom federation.ClusterName
@@ -200,7 +200,7 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 			calls.Failed(v.port)
 		}
 		v.observe(tbl, result) // a refusal is counted before its client learns of it
-		if refusal := session.ProxyError(&route, err); v.handedOver && httpproxy.Refuse(c, head, refusal) {
+		if refusal := downstream.ProxyError(&route, err); v.handedOver && httpproxy.Refuse(c, head, refusal) {
 			v.refusal = refusal.Status
 		} else {
 			tunnel.Reset(c)

@@ -23,7 +23,7 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/inflight"
 	"github.com/causeway-mesh/causeway/gateway/ingress/dispatch"
 	"github.com/causeway-mesh/causeway/gateway/limits"
-	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/pods/picker"
 	"github.com/causeway-mesh/causeway/gateway/process/bulk"
 	"github.com/causeway-mesh/causeway/gateway/process/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/process/worker"
@@ -64,7 +64,7 @@ type Deps struct {
 	// Tracer makes spans and the access log; nil makes neither.
 	Tracer *tracing.Tracer
 	// Pods finds this cluster's pods that do not answer; nil finds none.
-	Pods *podwatch.Watch
+	Pods *picker.Watch
 	// Registry gets the metrics of relayed tunnels; nil is nobody.
 	Registry prometheus.Registerer
 	// PodFault is asked for each TCP connection and request, for drills; nil is nobody.
@@ -103,7 +103,7 @@ func New(cfg Config, deps Deps) (*Ingress, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	deps.Pods = cmp.Or(deps.Pods, new(podwatch.Watch))
+	deps.Pods = cmp.Or(deps.Pods, new(picker.Watch))
 	if deps.Calls == nil {
 		hooks := rules.Hooks{Table: deps.Table, Permits: deps.Permits, PermitsRelay: deps.Permits}
 		deps.Calls = &inflight.Registry{Rules: rules.FromHooks(hooks, deps.Recorder), Recorder: deps.Recorder}

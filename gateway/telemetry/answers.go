@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/dataplane/callclass"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
@@ -98,7 +98,7 @@ func (r *Request) count(result Result, all, writes *federation.AnswerCounts) {
 }
 
 func (r *Request) class(result Result) federation.AnswerClass {
-	switch answer := callclass.Of(r.Status, r.GRPCStatus).Answer; {
+	switch answer := callstats.Of(r.Status, r.GRPCStatus).Answer; {
 	case result == Failure:
 		return federation.AnswerFailed
 	case result == Denied:

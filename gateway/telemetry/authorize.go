@@ -4,7 +4,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 // reasonPanic refuses a call whose access rules could not be evaluated.
@@ -12,7 +12,7 @@ const reasonPanic access.Reason = "InternalError"
 
 // authorize fails closed.
 func authorize(t *table.Table, service federation.ServiceName, cluster federation.ClusterName, caller access.Caller) (d access.Decision) {
-	if contain.Do(contain.Access, func() { d = t.Authorize(service, cluster, caller) }) != nil {
+	if panics.Do(panics.Access, func() { d = t.Authorize(service, cluster, caller) }) != nil {
 		return access.Decision{Verdict: access.Deny, Reason: reasonPanic}
 	}
 	return d

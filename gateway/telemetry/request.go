@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/dataplane/callclass"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
@@ -78,7 +78,7 @@ func (r *Request) outcome() outcome {
 	if r.Protocol == ProtocolHTTP || r.Protocol == ProtocolGRPC {
 		o.code = statusClass(r.Status)
 	}
-	class := callclass.Of(r.Status, r.GRPCStatus)
+	class := callstats.Of(r.Status, r.GRPCStatus)
 	if class.Answer == federation.AnswerFailed {
 		o.result = Failure
 	}
@@ -91,7 +91,7 @@ func (r *Request) outcome() outcome {
 // countOutcome adds an ended request. TryFailed has counted the status of a pod that has failed it.
 func (r *Request) countOutcome(to *table.Outcomes, result Result) {
 	failure := r.Failure
-	switch class := callclass.Of(r.Status, r.GRPCStatus); {
+	switch class := callstats.Of(r.Status, r.GRPCStatus); {
 	case r.Own && r.Status/100 == 5:
 		to.Own5xx++
 	case r.Own && failure.Status == table.StatusNoRule:

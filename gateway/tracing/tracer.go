@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/gateway/process/sched"
+	"github.com/causeway-mesh/causeway/gateway/process/batch"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tracing/accesslog"
@@ -45,14 +45,14 @@ type Tracer struct {
 	metrics metrics
 	sampler *sampler            // nil without tracing
 	lines   *accesslog.Writer   // nil without an access log
-	queue   *sched.Queue[*Call] // from Call.End to Run; full = the call's spans are dropped
+	queue   *batch.Queue[*Call] // from Call.End to Run; full = the call's spans are dropped
 }
 
 // New registers the metrics and starts nothing. It returns nil where both traces and the access log are off.
 func New(cfg Config, deps Deps) (*Tracer, error) {
 	t := &Tracer{cfg: cfg, log: deps.Log, metrics: newMetrics(deps.Metrics)}
 	if cfg.Traces.Endpoint != "" {
-		t.sampler, t.queue = newSampler(cfg.Traces, t.metrics.limited), sched.NewQueue[*Call](queueSize)
+		t.sampler, t.queue = newSampler(cfg.Traces, t.metrics.limited), batch.NewQueue[*Call](queueSize)
 	}
 	if cfg.AccessLog.Enabled {
 		if deps.AccessLog == nil {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 // Type is a frame's type. Unknown ones are skipped and counted, so that a later
@@ -246,7 +246,7 @@ func (h Hello) Append(b []byte) []byte {
 
 // DecodeHello reads a HELLO payload; bytes behind the known fields are ignored.
 func DecodeHello(p []byte) (_ Hello, err error) {
-	defer contain.Recover(contain.Tunnel, &err)
+	defer panics.Recover(panics.Tunnel, &err)
 	d := decoder{rest: p}
 	h := Hello{Version: d.byte(), Purpose: Purpose(d.byte()), Sent: d.clock()}
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
@@ -331,8 +331,8 @@ func (o Open) appendFrame(b []byte, stream uint32) []byte {
 
 // DecodeOpen reads an OPEN payload; bytes behind the known fields are ignored.
 func DecodeOpen(p []byte) (_ Open, err error) {
-	defer contain.Recover(contain.Tunnel, &err)
-	contain.Failpoint(contain.Tunnel)
+	defer panics.Recover(panics.Tunnel, &err)
+	panics.Failpoint(panics.Tunnel)
 	d := decoder{rest: p}
 	flags := d.byte()
 	o := Open{EarlyData: flags&flagEarlyData != 0}

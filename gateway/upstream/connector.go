@@ -16,7 +16,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
-	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/pods/picker"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/rules"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -42,7 +42,7 @@ type Deps struct {
 	Opening    func(ctx context.Context, c federation.ClusterName, gateway string, service federation.ServiceName, timeout time.Duration) error
 	Recorder   *telemetry.Recorder
 	Room       *admission.Room
-	Pods       *podwatch.Watch
+	Pods       *picker.Watch
 	PlanRelays func()
 	// HoldStream keeps a stream under the rules until its release.
 	HoldStream func(rules.Call, *tunnel.Stream) (release func())
@@ -65,7 +65,7 @@ type Connector struct {
 
 // New starts nothing. The caller calls Close.
 func New(cfg Config, deps Deps) *Connector {
-	deps.Pods = cmp.Or(deps.Pods, new(podwatch.Watch))
+	deps.Pods = cmp.Or(deps.Pods, new(picker.Watch))
 	c := &Connector{cfg: cfg, deps: deps}
 	c.httpPods.Room, c.httpPods.Watch = deps.Room, deps.Pods
 	c.evidence = balance.Input{

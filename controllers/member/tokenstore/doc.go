@@ -2,7 +2,7 @@
 // and one ConfigMap in which the leading operator says what a new token must contain.
 //
 // It owns those objects' names and content, and the checks before a token is issued. It leaves
-// redemption to controllers/member/admission.
+// redemption to controllers/member/invite.
 //
 // A Store may be used from any goroutine.
 //

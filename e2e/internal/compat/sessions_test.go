@@ -4,7 +4,7 @@ package compat_test
 
 import "slices"
 
-// sessionData is heldData with what e2e/mesh/record_sessions_test.go adds. A test of gateway/pods/podwatch reads its
+// sessionData is heldData with what e2e/mesh/record_sessions_test.go adds. A test of gateway/pods/picker reads its
 // sessions.json, since only the gateway can import what makes cookies.
 func sessionData() []stored {
 	data := heldData()

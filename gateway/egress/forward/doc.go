@@ -1,7 +1,7 @@
 // Package forward takes one HTTP request to its answer: it tries targets in turn, retries as the policy
 // allows.
 //
-// It leaves the choice of a target and the way to it to Targets, which gateway/egress/session implements, and HTTP's
+// It leaves the choice of a target and the way to it to Targets, which gateway/egress/downstream implements, and HTTP's
 // messages to gateway/proxy/httpproxy.
 //
 // A Call is used by its request's handler only.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/pires/go-proxyproto"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
 
@@ -59,7 +59,7 @@ func (d *Dispatcher) unwrap(a *Conn, next Stage) Stage {
 // readProxyHeader reads a header of version 1 or 2, if there is one. client is nil if it names none; rest
 // are the bytes that were read beyond the header.
 func readProxyHeader(conn io.Reader) (client *net.TCPAddr, rest []byte, err error) {
-	defer contain.Recover(contain.Handshake, &err)
+	defer panics.Recover(panics.Handshake, &err)
 	r := bufio.NewReaderSize(io.LimitReader(conn, maxProxyHeader), maxProxyHeader)
 	if _, err := r.Peek(1); err != nil {
 		return nil, nil, silentEnd(err)

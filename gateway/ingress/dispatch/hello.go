@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/crypto/cryptobyte"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 // maxHello bounds a ClientHello with its record headers. Go's, with post-quantum
@@ -71,8 +71,8 @@ var (
 // for more bytes; any other error is final. It refuses what two readers could
 // understand differently, rather than choose.
 func parseHello(b []byte) (_ Hello, err error) {
-	defer contain.Recover(contain.Handshake, &err)
-	contain.Failpoint(contain.Handshake)
+	defer panics.Recover(panics.Handshake, &err)
+	panics.Failpoint(panics.Handshake)
 	msg, err := handshake(b)
 	if err != nil {
 		return Hello{}, err

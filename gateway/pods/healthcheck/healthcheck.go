@@ -1,6 +1,6 @@
 // Package healthcheck asks one endpoint whether it is healthy, over HTTP, gRPC, plain TCP or a database's own protocol.
 //
-// It owns the request and what counts as a pass. It leaves to podwatch and to drills when to ask, and what follows.
+// It owns the request and what counts as a pass. It leaves to picker and to drills when to ask, and what follows.
 // Any goroutine may call it.
 //
 // Invariants:

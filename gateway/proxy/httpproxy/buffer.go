@@ -7,7 +7,7 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/http1"
 )
 
@@ -45,7 +45,7 @@ func (in *input) release() {
 
 // fill waits for at least one more byte. What was taken before is invalid afterwards.
 func (in *input) fill() error {
-	defer contain.Never() // the transport may be a stream of a shared tunnel
+	defer panics.Never() // the transport may be a stream of a shared tunnel
 	for {
 		in.release()
 		if err := in.from.Await(); err != nil {
@@ -98,7 +98,7 @@ var errHeadTooLarge = errors.New("the head is too large")
 
 // head takes an HTTP/1 head of at most limit bytes.
 func (in *input) head(limit int) (_ string, err error) {
-	defer contain.Recover(contain.HTTP1, &err)
+	defer panics.Recover(panics.HTTP1, &err)
 	for scanned := 0; ; {
 		n := http1.HeadLen(in.unread, scanned)
 		if n > limit || n == 0 && len(in.unread) >= limit {

@@ -3,7 +3,7 @@
 // A Server reads clients and hands each Request to a handler. The handler sends it on an Exchange, and
 // gets a Try. An Exchange leads to a pod over a Conn, from the pool of Pods or of one client's own, or to
 // a peer gateway over a tunnel stream, where ServeStream does the same once more. The package leaves the
-// choice of a cluster, and whether to try again, to gateway/egress/session, and admission to gateway/ingress.
+// choice of a cluster, and whether to try again, to gateway/egress/downstream, and admission to gateway/ingress.
 //
 // A Server, Pods and a Conn may be used from any goroutine; a Request and its Tries from the handler's.
 //

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/http1"
 )
@@ -50,7 +50,7 @@ const grpcPermissionDenied, grpcUnimplemented = "7", "12"
 
 // Panicked is the response to a request whose matches or filters have panicked.
 func Panicked() *Error {
-	return &Error{Status: http.StatusInternalServerError, Type: "proxy_internal_error", Detail: contain.ErrPanic.Error()}
+	return &Error{Status: http.StatusInternalServerError, Type: "proxy_internal_error", Detail: panics.ErrPanic.Error()}
 }
 
 func badRequest(detail string) *Error {

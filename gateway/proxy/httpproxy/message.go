@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/http1"
 )
@@ -158,8 +158,8 @@ func (h *Head) GRPCTimeout() time.Duration {
 // requestHead checks an HTTP/2 request (RFC 9113, sections 8.2.2 and 8.3.1): some servers answer a malformed
 // one by ending the connection, which other clients share. length is what it declares of its body, or -1.
 func requestHead(fields h2.Fields) (h *Head, length int64, err error) {
-	defer contain.Recover(contain.HTTP2, &err)
-	contain.Failpoint(contain.HTTP2)
+	defer panics.Recover(panics.HTTP2, &err)
+	panics.Failpoint(panics.HTTP2)
 	h, length = &Head{Method: fields.Get(":method"), Target: fields.Get(":path"), fields: fields}, -1
 	if h.Method == "" || h.Method != http.MethodConnect && (h.Target == "" || fields.Get(":scheme") == "") {
 		return h, 0, badRequest("the request lacks :method, :scheme or :path")
@@ -184,8 +184,8 @@ func requestHead(fields h2.Fields) (h *Head, length int64, err error) {
 }
 
 func responseHead(fields h2.Fields) (_ *Head, err error) {
-	defer contain.Recover(contain.HTTP2, &err)
-	contain.Failpoint(contain.HTTP2)
+	defer panics.Recover(panics.HTTP2, &err)
+	panics.Failpoint(panics.HTTP2)
 	text := fields.Get(":status")
 	status, err := strconv.Atoi(text)
 	if err != nil || len(text) != 3 || status < 100 || status == http.StatusSwitchingProtocols {

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/net/http2"
 	"google.golang.org/grpc/codes"
 
-	"github.com/causeway-mesh/causeway/federation/dataplane/callclass"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/h2"
 )
@@ -97,7 +97,7 @@ func (o *observed) part(p Part) {
 	o.data = o.data || len(p.Data) > 0
 }
 
-func (o *observed) class() callclass.Class { return callclass.Of(o.status, o.grpcStatus) }
+func (o *observed) class() callstats.Class { return callstats.Of(o.status, o.grpcStatus) }
 
 // Result is what the try says of the pod so far. For gRPC that is known only at the end of the response.
 func (t *Try) Result() Result { return Result{t.outcome()} }

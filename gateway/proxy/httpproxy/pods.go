@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
-	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/pods/picker"
 	"github.com/causeway-mesh/causeway/gateway/process/watchdog"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -34,7 +34,7 @@ var ErrNoCapacity = errors.New("this gateway has no capacity for another connect
 type Pods struct {
 	// Room may be nil.
 	Room  *admission.Room
-	Watch *podwatch.Watch
+	Watch *picker.Watch
 
 	mu      sync.Mutex
 	pools   map[poolKey][]*Conn
@@ -45,7 +45,7 @@ type Pods struct {
 // poolKey names a pod's connections of HTTP/2, or its idle ones of HTTP/1, of which the last was used last. When the
 // table drops the pod they get no new request, and idle out.
 type poolKey struct {
-	pod   *podwatch.Pod
+	pod   *picker.Pod
 	http2 bool
 }
 
@@ -88,7 +88,7 @@ type PodExchange struct {
 	Queued, Dialed time.Duration
 
 	pods *Pods
-	pick podwatch.Pick
+	pick picker.Pick
 	conn *Conn
 	// failures are further statuses that count against the pod.
 	failures []int

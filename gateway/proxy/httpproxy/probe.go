@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/federation/dataplane/callclass"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/http1"
@@ -61,5 +61,5 @@ func (*probeClient) write(Part) error { return nil }
 
 // Failed says whether the response's status is a server's failure, and not an answer to the request.
 func (s Summary) Failed() bool {
-	return callclass.Of(s.Status, s.GRPCStatus).Outcome == degraded.Failed
+	return callstats.Of(s.Status, s.GRPCStatus).Outcome == degraded.Failed
 }

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/h2"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/http1"
 )
@@ -96,7 +96,7 @@ func flag(set bool) byte {
 }
 
 func parseFields(payload []byte) (_ h2.Fields, err error) {
-	defer contain.Recover(contain.HTTP2, &err)
+	defer panics.Recover(panics.HTTP2, &err)
 	text := string(payload)
 	var room [32]hpack.HeaderField // on the stack, so that the result takes one allocation of its own size
 	fields := h2.Fields(room[:0])

@@ -16,7 +16,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/process/stopwatch"
 )
 
@@ -316,7 +316,7 @@ func (r *Request) Filter(rule *httprule.Rule, backend *httprule.Backend, port ui
 		e        *Error
 	)
 	redirect := cmp.Or(filters[0].Redirect, filters[1].Redirect)
-	if contain.Do(contain.Route, func() {
+	if panics.Do(panics.Route, func() {
 		if redirect != nil {
 			response, e = r.Head.redirect(&rule.Match, redirect, port)
 		} else {

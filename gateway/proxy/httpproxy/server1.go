@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/http1"
 )
 
@@ -94,7 +94,7 @@ func (c *http1Client) serve(ctx context.Context, handle func(*Request)) (unread 
 
 // readHead waits for the next request. It returns unread instead where the rest is to be carried as it is.
 func (c *http1Client) readHead() (head *Head, unread []byte, err error) {
-	defer contain.Recover(contain.HTTP1, &err)
+	defer panics.Recover(panics.HTTP1, &err)
 	if err := c.awaitRequest(); err != nil {
 		return nil, nil, err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/net/http2"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/h2"
 )
 
@@ -61,7 +61,7 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, gate Gate, handle func(
 func (s *Server) serveStream(stream *h2.Stream, handle func(*Request)) {
 	first, _ := stream.Read() // the head is there
 	head, length, err := requestHead(first.Head)
-	if errors.Is(err, contain.ErrPanic) {
+	if errors.Is(err, panics.ErrPanic) {
 		stream.Close(http2.ErrCodeInternal)
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 // Protocol is what a client speaks, by its first bytes.
@@ -101,7 +101,7 @@ func Sniff(c net.Conn, wait time.Duration) (head []byte, p Protocol, err error) 
 
 // SniffAfter is Sniff for a client of which begun has been read.
 func SniffAfter(c net.Conn, begun []byte, wait time.Duration) (head []byte, p Protocol, err error) {
-	defer contain.Recover(contain.HTTP1, &err)
+	defer panics.Recover(panics.HTTP1, &err)
 	if p = classify(begun); p != undecided {
 		return begun, p, nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
-	"github.com/causeway-mesh/causeway/gateway/pods/podwatch"
+	"github.com/causeway-mesh/causeway/gateway/pods/picker"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
@@ -22,7 +22,7 @@ var ErrRefused = endpoint.ErrDatagramsRefused
 
 // Dial connects a flow to a pod of this cluster. UDP has no handshake that would show a closed port, so it fails
 // if all pods have lately refused a datagram, unless r names one.
-func Dial(pods *podwatch.Watch, served table.Served, r endpoint.Request, room *admission.Room, metrics *telemetry.UDP) (*Pod, error) {
+func Dial(pods *picker.Watch, served table.Served, r endpoint.Request, room *admission.Room, metrics *telemetry.UDP) (*Pod, error) {
 	for range 1 + len(served.Endpoints) + len(served.Drained) {
 		pick, err := pods.Pick(&served, r, nil)
 		if err != nil {
@@ -45,8 +45,8 @@ func Dial(pods *podwatch.Watch, served table.Served, r endpoint.Request, room *a
 
 // Pod is one flow's socket to a pod of this cluster.
 type Pod struct {
-	pods          *podwatch.Watch
-	pick          podwatch.Pick
+	pods          *picker.Watch
+	pick          picker.Pick
 	metrics       *telemetry.UDP
 	name, address string // name is empty unless the client has asked for this pod
 	conn          *net.UDPConn

@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/causeway-mesh/causeway/gateway/process/sched"
+	"github.com/causeway-mesh/causeway/gateway/process/batch"
 )
 
 const (
@@ -25,14 +25,14 @@ const (
 // Writer passes entries to an output that may be slow or blocked.
 type Writer struct {
 	out     io.Writer
-	queue   *sched.Queue[*Entry] // from Add to Run; full = the entry is dropped
+	queue   *batch.Queue[*Entry] // from Add to Run; full = the entry is dropped
 	lines   bytes.Buffer         // Run's
 	dropped prometheus.Counter
 }
 
 // New starts nothing. dropped counts the entries that the output has not taken.
 func New(out io.Writer, dropped prometheus.Counter) *Writer {
-	return &Writer{out: out, queue: sched.NewQueue[*Entry](queueSize), dropped: dropped}
+	return &Writer{out: out, queue: batch.NewQueue[*Entry](queueSize), dropped: dropped}
 }
 
 // Add queues an entry, which the caller must not change afterwards.

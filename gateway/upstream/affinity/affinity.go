@@ -1,7 +1,7 @@
 // Package affinity reads a user's session from a request, and writes its cookies.
 //
 // A session only states a preference among the targets that its request could get anyway, so a forged one gains nothing.
-// The package leaves the choice of a cluster to balance, and that of a pod to podwatch. Any goroutine may call it.
+// The package leaves the choice of a cluster to balance, and that of a pod to picker. Any goroutine may call it.
 //
 // Gateways of all clusters and releases must agree on the hash of a header and on the cookies; see cookie.go.
 //

@@ -25,7 +25,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/causeway-mesh/causeway/gateway/process/sched"
+	"github.com/causeway-mesh/causeway/gateway/process/batch"
 )
 
 const (
@@ -261,7 +261,7 @@ func (c *Conn) queued(err error) {
 func (c *Conn) flushSoon() {
 	if !c.out.flushing {
 		c.out.flushing = true
-		sched.GoLast(c.out.flush) // other streams add their frames first
+		batch.GoLast(c.out.flush) // other streams add their frames first
 	}
 }
 

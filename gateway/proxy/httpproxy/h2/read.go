@@ -8,7 +8,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 const (
@@ -28,8 +28,8 @@ var (
 )
 
 func (c *Conn) read() (err error) {
-	defer contain.Recover(contain.HTTP2, &err)
-	contain.Failpoint(contain.HTTP2)
+	defer panics.Recover(panics.HTTP2, &err)
+	panics.Failpoint(panics.HTTP2)
 	framer := http2.NewFramer(nil, c.transport)
 	framer.ReadMetaHeaders = hpack.NewDecoder(headerTableSize, nil)
 	framer.MaxHeaderListSize = c.cfg.MaxHeader

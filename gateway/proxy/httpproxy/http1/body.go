@@ -3,7 +3,7 @@ package http1
 import (
 	"strings"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 // The reasons to refuse a chunked body.
@@ -69,7 +69,7 @@ func (b *Body) EndsWithConnection() bool { return b.state == endless }
 // Scan returns how many bytes at the beginning of p belong to the body, chunk lines and trailers included.
 // After an error none of p may be forwarded.
 func (b *Body) Scan(p []byte) (n int, err error) {
-	defer contain.Recover(contain.HTTP1, &err)
+	defer panics.Recover(panics.HTTP1, &err)
 	for n < len(p) && b.state != done {
 		switch b.state {
 		case endless:

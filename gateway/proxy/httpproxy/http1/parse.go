@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 // FramingError says why the end of a message cannot be told safely. It never quotes the message.
@@ -41,8 +41,8 @@ func ParseRequest(raw string) (*Head, error) {
 
 // ParseRequest fills a zero Head, which its caller may allocate as part of something else.
 func (h *Head) ParseRequest(raw string) (err error) {
-	defer contain.Recover(contain.HTTP1, &err)
-	contain.Failpoint(contain.HTTP1)
+	defer panics.Recover(panics.HTTP1, &err)
+	panics.Failpoint(panics.HTTP1)
 	line, declared, err := h.parse(raw, false)
 	if err != nil {
 		return err
@@ -72,8 +72,8 @@ func ParseResponse(raw, method string) (*Head, error) {
 
 // ParseResponse fills a zero Head, like Head.ParseRequest.
 func (h *Head) ParseResponse(raw, method string) (err error) {
-	defer contain.Recover(contain.HTTP1, &err)
-	contain.Failpoint(contain.HTTP1)
+	defer panics.Recover(panics.HTTP1, &err)
+	panics.Failpoint(panics.HTTP1)
 	line, declared, err := h.parse(raw, true)
 	if err != nil {
 		return err

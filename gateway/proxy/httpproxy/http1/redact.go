@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/causeway-mesh/causeway/gateway/process/contain"
+	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
 
 // Has says whether the name of some field matches.
@@ -65,7 +65,7 @@ func (r *Redactor) Done() bool { return r.body.Done() }
 
 // Scan is Body.Scan, and also returns what is to be forwarded in place of p[:n].
 func (r *Redactor) Scan(p []byte) (out []byte, n int, err error) {
-	defer contain.Recover(contain.HTTP1, &err)
+	defer panics.Recover(panics.HTTP1, &err)
 	for n < len(p) && !r.body.Done() && r.body.state < trailerStart {
 		step := 1
 		if r.body.state == counted || r.body.state == data {

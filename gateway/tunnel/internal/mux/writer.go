@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/causeway-mesh/causeway/gateway/process/sched"
+	"github.com/causeway-mesh/causeway/gateway/process/batch"
 	"github.com/causeway-mesh/causeway/gateway/process/worker"
 	"github.com/causeway-mesh/causeway/gateway/socket/tlsconn"
 )
@@ -92,7 +92,7 @@ func (w *Writer) FlushSoon(gather bool) {
 	w.flusher = true
 	w.work.Add(1) // under the lock: Close comes before or after, so Wait sees it
 	if gather {
-		sched.GoLast(w.flushFunc)
+		batch.GoLast(w.flushFunc)
 	} else {
 		go w.flushFunc()
 	}

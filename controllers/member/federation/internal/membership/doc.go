@@ -23,7 +23,7 @@
 //
 // The Driver reads the facts and acts on the state. It owns the founder's record, the Secret with a newcomer's
 // admission, status.reference, and the conditions Joined and SafeToRebuild. It leaves the protocol to
-// federation/trust/join, and the inviter's side to controllers/member/admission.
+// federation/trust/join, and the inviter's side to controllers/member/invite.
 //
 // A Driver serves one MeshFederation, from one goroutine.
 //

@@ -1,7 +1,0 @@
-package admission
-
-import "time"
-
-const Reservation = reservation
-
-func (c *Controller) SetClock(now func() time.Time) { c.now = now }
