@@ -20,7 +20,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/gateway"
 	"github.com/causeway-mesh/causeway/gateway/ingress"
-	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 const refusals = "causeway_ingress_refused_total"
@@ -184,7 +184,7 @@ func behindBalancer(c *gateway.Config) {
 }
 
 func proxyHeader(client string) []byte {
-	return proxyproto.Header(netip.MustParseAddrPort(client), net.TCPAddrFromAddrPort(netip.MustParseAddrPort("192.0.2.100:15443")))
+	return socket.ProxyHeader(netip.MustParseAddrPort(client), net.TCPAddrFromAddrPort(netip.MustParseAddrPort("192.0.2.100:15443")))
 }
 
 func TestTheProxyProtocolNamesTheSourceOnlyFromStatedNetworks(t *testing.T) {
@@ -201,7 +201,7 @@ func TestTheProxyProtocolNamesTheSourceOnlyFromStatedNetworks(t *testing.T) {
 		{"version 1", "127.0.1.1", []byte("PROXY TCP4 192.0.2.3 192.0.2.100 1 15443\r\n"), true},
 		{"the first client beyond its limit, by another balancer", "127.0.1.2", proxyHeader("192.0.2.1:2"), false},
 		{"no header", "127.0.1.1", nil, true},
-		{"a header without a client counts for the balancer", "127.0.1.1", proxyproto.Header(netip.AddrPort{}, nil), false},
+		{"a header without a client counts for the balancer", "127.0.1.1", socket.ProxyHeader(netip.AddrPort{}, nil), false},
 		{"a malformed header", "127.0.1.3", []byte("PROXY TCP4 nobody\r\n"), false},
 		{"a header of 2 KiB", "127.0.1.3", slices.Concat(proxyHeader("192.0.2.5:1")[:14], []byte{8, 0}, make([]byte, 2<<10)), false},
 		{"a header from elsewhere", "127.0.2.1", proxyHeader("192.0.2.4:1"), false},
@@ -234,7 +234,7 @@ func TestHealthChecksAreNotRefusals(t *testing.T) {
 	for _, check := range []struct {
 		from   string
 		header []byte
-	}{{"127.0.0.1", nil}, {"127.0.1.1", nil}, {"127.0.1.1", proxyproto.Header(netip.AddrPort{}, nil)}, {"127.0.1.1", proxyHeader("192.0.2.1:1")}} {
+	}{{"127.0.0.1", nil}, {"127.0.1.1", nil}, {"127.0.1.1", socket.ProxyHeader(netip.AddrPort{}, nil)}, {"127.0.1.1", proxyHeader("192.0.2.1:1")}} {
 		aborted := dialFrom(t, check.from, east.address).(*net.TCPConn)
 		_, _ = aborted.Write(check.header)
 		_, _ = aborted.SetLinger(0), aborted.Close()

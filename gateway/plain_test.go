@@ -19,7 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
-	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 const checkoutName = "checkout.shop.svc.clusterset.local"
@@ -213,7 +213,7 @@ func TestPlainTLSEndsWithItsPeersMembership(t *testing.T) {
 func TestEndpointsLearnTheirClientFromTheProxyProtocol(t *testing.T) {
 	ca, consumer, east, egress := pair(t)
 	told := make(chan []byte, 1)
-	header := len(proxyproto.Header(netip.MustParseAddrPort("127.0.0.1:1"), &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1}))
+	header := len(socket.ProxyHeader(netip.MustParseAddrPort("127.0.0.1:1"), &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 1}))
 	address := endpoint(t, func(c net.Conn) {
 		r := bufio.NewReader(c)
 		b := make([]byte, header)
@@ -238,7 +238,7 @@ func TestEndpointsLearnTheirClientFromTheProxyProtocol(t *testing.T) {
 			t.Fatalf("%s: %q, %v", way, got, err)
 		}
 		to := net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address))
-		if got, want := <-told, proxyproto.Header(c.LocalAddr().(*net.TCPAddr).AddrPort(), to); !slices.Equal(got, want) {
+		if got, want := <-told, socket.ProxyHeader(c.LocalAddr().(*net.TCPAddr).AddrPort(), to); !slices.Equal(got, want) {
 			t.Errorf("%s: told\n%x, want\n%x", way, got, want)
 		}
 	}

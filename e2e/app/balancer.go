@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 const checkEvery, checkTimeout = 500 * time.Millisecond, time.Second
@@ -90,7 +90,7 @@ func (b balancer) forward(ctx context.Context, client *net.TCPConn, target strin
 	}
 	defer func() { _ = conn.Close() }()
 	if b.proxyProtocol {
-		_, _ = conn.Write(proxyproto.Header(client.RemoteAddr().(*net.TCPAddr).AddrPort(), client.LocalAddr())) // the copy notices a failure
+		_, _ = conn.Write(socket.ProxyHeader(client.RemoteAddr().(*net.TCPAddr).AddrPort(), client.LocalAddr())) // the copy notices a failure
 	}
 	var both errgroup.Group
 	both.Go(func() error { return b.copy(conn.(*net.TCPConn), client) })

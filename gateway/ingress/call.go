@@ -18,7 +18,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/rules"
 	"github.com/causeway-mesh/causeway/gateway/socket"
-	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -146,7 +145,7 @@ func (g *Ingress) reach(ctx context.Context, c *call, served table.Served) (*soc
 		return nil, g.noEndpoint(ctx, c, time.Since(began), err)
 	}
 	if served.ProxyProtocol {
-		if _, err := endpoint.Write(proxyproto.Header(c.client, endpoint.RemoteAddr())); err != nil {
+		if _, err := endpoint.Write(socket.ProxyHeader(c.client, endpoint.RemoteAddr())); err != nil {
 			tunnel.Reset(endpoint)
 			return nil, tunnel.NoEndpoint
 		}

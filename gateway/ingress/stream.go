@@ -22,7 +22,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/proxy/udp"
 	"github.com/causeway-mesh/causeway/gateway/rules"
 	"github.com/causeway-mesh/causeway/gateway/socket"
-	"github.com/causeway-mesh/causeway/gateway/socket/tlsconn"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tracing"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
@@ -30,7 +29,7 @@ import (
 
 // tunnel authenticates a peer gateway, and leaves its tunnel to be served.
 func (g *Ingress) tunnel(ctx context.Context, a *dispatch.Conn) dispatch.Stage {
-	conn, began := tlsconn.Server(a, g.tls), g.deps.Now()
+	conn, began := socket.TLSServer(a, g.tls), g.deps.Now()
 	return a.Authenticate(conn, func(id identity.ID) { g.keep(ctx, a, conn, id, began) })
 }
 
@@ -252,7 +251,7 @@ func (g *Ingress) serveRelayed(ctx context.Context, in *tunnel.Incoming, via fed
 	}
 	handshake, cancel := context.WithTimeout(ctx, g.cfg.HandshakeTimeout)
 	defer cancel()
-	conn, began := tlsconn.Server(stream, g.tls), g.deps.Now()
+	conn, began := socket.TLSServer(stream, g.tls), g.deps.Now()
 	var id identity.ID
 	if err = conn.HandshakeContext(handshake); err == nil {
 		id, err = identity.PeerID(conn.ConnectionState())

@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/gateway/fault"
 	"github.com/causeway-mesh/causeway/gateway/rules"
-	"github.com/causeway-mesh/causeway/gateway/socket/tlsconn"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 	"github.com/causeway-mesh/causeway/gateway/tunnel/transit"
 	"github.com/causeway-mesh/causeway/internal/hostdial"
@@ -68,7 +68,7 @@ func (d *Dialer) handshake(ctx context.Context, k tunnel.Key, connect func() (ne
 	if err != nil {
 		return nil, err
 	}
-	client, err := tlsconn.Client(ctx, conn, d.clientConfig(k))
+	client, err := socket.TLSClient(ctx, conn, d.clientConfig(k))
 	if err != nil {
 		_ = conn.Close()
 		if ctx.Err() != nil {

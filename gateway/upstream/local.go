@@ -10,7 +10,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/proxy/udp"
 	"github.com/causeway-mesh/causeway/gateway/socket"
-	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 )
@@ -53,7 +52,7 @@ func (s *Search) dialEndpoint(ctx context.Context) (*socket.Conn, error) {
 		return nil, ErrNoCapacity
 	}
 	if served.ProxyProtocol {
-		if _, err := conn.Write(proxyproto.Header(s.Client, conn.RemoteAddr())); err != nil {
+		if _, err := conn.Write(socket.ProxyHeader(s.Client, conn.RemoteAddr())); err != nil {
 			tunnel.Reset(conn)
 			return nil, err
 		}

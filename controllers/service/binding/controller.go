@@ -49,7 +49,6 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
-	"github.com/causeway-mesh/causeway/controllers/runtime/tenantmeta"
 	"github.com/causeway-mesh/causeway/controllers/runtime/trigger"
 	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
@@ -288,7 +287,7 @@ func (c *Controller) write(ctx context.Context, have, want []discoveryv1.Endpoin
 		slice := &want[i]
 		n := slices.IndexFunc(have, func(s discoveryv1.EndpointSlice) bool { return s.Name == slice.Name })
 		if n < 0 {
-			if err := tenantmeta.Apply(ctx, c.client, c.labels, slice); err != nil {
+			if err := tenantlabels.Label(ctx, c.client, c.labels, slice); err != nil {
 				return err
 			}
 			if err := c.client.Create(ctx, slice); client.IgnoreAlreadyExists(err) != nil { // the watch brings what is there
@@ -299,7 +298,7 @@ func (c *Controller) write(ctx context.Context, have, want []discoveryv1.Endpoin
 		old, next := &have[n], have[n].DeepCopy()
 		maps.Copy(next.Labels, slice.Labels)
 		next.OwnerReferences, next.Endpoints, next.Ports = slice.OwnerReferences, slice.Endpoints, slice.Ports
-		if err := tenantmeta.Apply(ctx, c.client, c.labels, next); err != nil {
+		if err := tenantlabels.Label(ctx, c.client, c.labels, next); err != nil {
 			return err
 		}
 		if !equality.Semantic.DeepEqual(old, next) {

@@ -19,7 +19,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
 	"github.com/causeway-mesh/causeway/controllers/runtime/finalizer"
-	"github.com/causeway-mesh/causeway/controllers/service/uncarried"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceports"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
@@ -151,7 +151,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 // tellProtocols writes the condition ProtocolsSupported, and counts the carried ones of the ports that are not TCP.
 func tellProtocols(view *reconcile.View, export *mcs.ServiceExport, others []federation.ExportedPort, headless bool) (carried int) {
 	list, generation := &export.Status.Conditions, export.Generation
-	count, message := uncarried.Ports(view, others, headless)
+	count, message := serviceports.NotCarried(view, others, headless)
 	switch {
 	case count > 0:
 		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, "listed in imports but "+message, generation)

@@ -13,7 +13,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
-	"github.com/causeway-mesh/causeway/controllers/service/importports"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceports"
 	"github.com/causeway-mesh/causeway/federation"
 )
 
@@ -117,7 +117,7 @@ func (d directory) importOf(name federation.ServiceName) (out imported, cause st
 	case federation.HeadlessService(exports):
 		return out, fmt.Sprintf("the import %s is headless: export a Service with a cluster IP", name)
 	}
-	return imported{name: name, ports: slices.DeleteFunc(importports.Merge(callable), func(p federation.ExportedPort) bool { return p.Protocol != federation.TCP })}, ""
+	return imported{name: name, ports: slices.DeleteFunc(serviceports.Merge(callable), func(p federation.ExportedPort) bool { return p.Protocol != federation.TCP })}, ""
 }
 
 func parentOf(of *route, ref gatewayapi.ParentReference) (reference, bool) {

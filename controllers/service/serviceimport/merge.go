@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
-	"github.com/causeway-mesh/causeway/controllers/service/importports"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceports"
 	"github.com/causeway-mesh/causeway/federation"
 )
 
@@ -23,7 +23,7 @@ type merged struct {
 
 // merge unites all exports, which come sorted by order.
 func merge(exports []federation.Export) merged {
-	m := merged{ports: importports.Merge(exports), headless: federation.HeadlessService(exports), properties: federation.PropertiesOf(exports)}
+	m := merged{ports: serviceports.Merge(exports), headless: federation.HeadlessService(exports), properties: federation.PropertiesOf(exports)}
 	for _, x := range exports {
 		m.clusters = append(m.clusters, string(x.Cluster))
 		if x.Properties != nil {

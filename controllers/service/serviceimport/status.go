@@ -16,7 +16,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
 	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
-	"github.com/causeway-mesh/causeway/controllers/service/uncarried"
+	"github.com/causeway-mesh/causeway/controllers/service/serviceports"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
@@ -72,7 +72,7 @@ func setStatus(view *reconcile.View, i *mcs.ServiceImport, m merged, o outcome) 
 	}
 	ready := string(mcs.ServiceImportConditionReady)
 	list := &i.Status.Conditions
-	notCarried, why := uncarried.Ports(view, m.ports, m.headless)
+	notCarried, why := serviceports.NotCarried(view, m.ports, m.headless)
 	if notCarried > 0 && !o.direct {
 		condition.False(list, api.ConditionProtocolsSupported, api.ReasonUnsupportedProtocol, why, i.Generation)
 	} else {

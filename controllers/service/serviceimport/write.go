@@ -19,7 +19,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
-	"github.com/causeway-mesh/causeway/controllers/runtime/tenantmeta"
+	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
 	"github.com/causeway-mesh/causeway/controllers/service/exportedmeta"
 	"github.com/causeway-mesh/causeway/federation"
 )
@@ -62,7 +62,7 @@ func (c *Controller) writeImport(ctx context.Context, name federation.ServiceNam
 	if delete(want.Labels, api.LabelFenced); m.fenced {
 		want.Labels[api.LabelFenced] = "true"
 	}
-	if err := tenantmeta.Apply(ctx, c.client, c.labels, want); err != nil {
+	if err := tenantlabels.Label(ctx, c.client, c.labels, want); err != nil {
 		return nil, err
 	}
 	m.describe(&want.Spec)
@@ -113,7 +113,7 @@ func (c *Controller) read(ctx context.Context, kind string, o client.Object) (fo
 
 // write creates want, or patches what was found.
 func (c *Controller) write(ctx context.Context, found bool, have, want client.Object) error {
-	if err := tenantmeta.Apply(ctx, c.client, c.labels, want); err != nil {
+	if err := tenantlabels.Label(ctx, c.client, c.labels, want); err != nil {
 		return err
 	}
 	if found {

@@ -19,6 +19,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -27,12 +28,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 
-	corev1 "k8s.io/api/core/v1"
-
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
 	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
-	"github.com/causeway-mesh/causeway/controllers/runtime/tenantmeta"
 	"github.com/causeway-mesh/causeway/controllers/runtime/trigger"
 	"github.com/causeway-mesh/causeway/controllers/traffic/standing"
 	"github.com/causeway-mesh/causeway/federation"
@@ -120,7 +118,7 @@ func (c *Controller) create(ctx context.Context, view *reconcile.View, p reconci
 		ObjectMeta: metav1.ObjectMeta{Namespace: c.place(p.ID), Name: NameOf(p.ID), Labels: labels(p)},
 		Spec:       specOf(p),
 	}
-	if err := tenantmeta.Apply(ctx, c.client, c.labels, fresh); err != nil {
+	if err := tenantlabels.Label(ctx, c.client, c.labels, fresh); err != nil {
 		return ctrl.Result{}, err
 	}
 	if err := c.client.Create(ctx, fresh); err != nil {
@@ -138,7 +136,7 @@ func (c *Controller) update(ctx context.Context, view *reconcile.View, p reconci
 	for key, value := range labels(p) {
 		have.Labels[key] = value
 	}
-	if err := tenantmeta.Apply(ctx, c.client, c.labels, have); err != nil {
+	if err := tenantlabels.Label(ctx, c.client, c.labels, have); err != nil {
 		return err
 	}
 	if !equality.Semantic.DeepEqual(before, have) {

@@ -31,7 +31,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
-	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 const (
@@ -92,7 +92,7 @@ func Dial(ctx context.Context, served table.Served, check federation.HealthCheck
 	}
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if served.ProxyProtocol && check.PodPort == 0 {
-		_, err = conn.Write(proxyproto.Header(netip.AddrPort{}, conn.RemoteAddr()))
+		_, err = conn.Write(socket.ProxyHeader(netip.AddrPort{}, conn.RemoteAddr()))
 	}
 	return conn, err
 }

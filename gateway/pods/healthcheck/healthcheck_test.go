@@ -19,7 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/pods/healthcheck"
-	"github.com/causeway-mesh/causeway/gateway/socket/proxyproto"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 func served(check federation.HealthCheck) table.Served {
@@ -132,7 +132,7 @@ type proxied struct{ net.Listener }
 func (l proxied) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err == nil {
-		want := proxyproto.Header(netip.AddrPort{}, c.LocalAddr())
+		want := socket.ProxyHeader(netip.AddrPort{}, c.LocalAddr())
 		got := make([]byte, len(want))
 		if io.ReadFull(c, got); string(got) != string(want) {
 			c.Close()

@@ -10,7 +10,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/gateway/process/batch"
 	"github.com/causeway-mesh/causeway/gateway/process/worker"
-	"github.com/causeway-mesh/causeway/gateway/socket/tlsconn"
+	"github.com/causeway-mesh/causeway/gateway/socket"
 )
 
 // ErrCanceled is returned by a Write that was called off before its turn. Nothing was written.
@@ -29,7 +29,7 @@ const maxPooledQueue = 128 << 10
 // together with the next write; large ones are written by their senders, in the order of arrival.
 type Writer struct {
 	conn      net.Conn
-	batcher   *tlsconn.Batcher // below conn; nil is none
+	batcher   *socket.RecordBatcher // below conn; nil is none
 	failed    func(error)
 	flushFunc func()        // is flush: to make the method value anew would allocate
 	turn      chan struct{} // holds a value while somebody writes; senders wait to put theirs in
@@ -50,7 +50,7 @@ func NewWriter(conn net.Conn, failed func(error)) *Writer {
 	w := &Writer{conn: conn, failed: failed, turn: make(chan struct{}, 1)}
 	w.flushFunc = w.flush
 	if upper, ok := conn.(interface{ NetConn() net.Conn }); ok {
-		w.batcher, _ = upper.NetConn().(*tlsconn.Batcher)
+		w.batcher, _ = upper.NetConn().(*socket.RecordBatcher)
 	}
 	return w
 }

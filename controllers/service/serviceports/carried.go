@@ -1,11 +1,4 @@
-// Package uncarried says which ports of a service this cluster's gateways do not carry, and why.
-//
-// It owns the message of the condition ProtocolsSupported, so that exports and imports agree. It
-// leaves writing the condition to their controllers. Pure, any goroutine.
-//
-// Invariants:
-//  1. A TCP port is never named.
-package uncarried
+package serviceports
 
 import (
 	"fmt"
@@ -15,8 +8,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
-// Ports counts the ports that are not carried, and names each with cause and remedy.
-func Ports(view *reconcile.View, ports []federation.ExportedPort, headless bool) (count int, message string) {
+// NotCarried counts the ports that are not carried, and names each with cause and remedy.
+func NotCarried(view *reconcile.View, ports []federation.ExportedPort, headless bool) (count int, message string) {
 	var sentences []string
 	for _, protocol := range []federation.Protocol{federation.UDP, federation.SCTP} {
 		var names []string

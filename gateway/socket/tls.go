@@ -1,8 +1,4 @@
-// Package tlsconn makes the TLS connections of tunnels.
-//
-// All cryptography is crypto/tls's. This package only adds a layer below it that can collect
-// several records for one system call, because crypto/tls writes each record by itself.
-package tlsconn
+package socket
 
 import (
 	"context"
@@ -11,9 +7,9 @@ import (
 	"sync"
 )
 
-// Client authenticates both ends of raw as the client. The caller closes raw after an error.
-func Client(ctx context.Context, raw net.Conn, config *tls.Config) (*tls.Conn, error) {
-	conn := tls.Client(&Batcher{Conn: raw}, fullRecords(config))
+// TLSClient authenticates both ends of raw as the client. The caller closes raw after an error.
+func TLSClient(ctx context.Context, raw net.Conn, config *tls.Config) (*tls.Conn, error) {
+	conn := tls.Client(&RecordBatcher{Conn: raw}, fullRecords(config))
 	done := make(chan error, 1)
 	// A handshake needs a large stack. This goroutine ends with it; the caller's may live as long
 	// as the connection.
@@ -24,9 +20,9 @@ func Client(ctx context.Context, raw net.Conn, config *tls.Config) (*tls.Conn, e
 	return conn, nil
 }
 
-// Server returns the server's end of raw, before its handshake.
-func Server(raw net.Conn, config *tls.Config) *tls.Conn {
-	return tls.Server(&Batcher{Conn: raw}, fullRecords(config))
+// TLSServer returns the server's end of raw, before its handshake.
+func TLSServer(raw net.Conn, config *tls.Config) *tls.Conn {
+	return tls.Server(&RecordBatcher{Conn: raw}, fullRecords(config))
 }
 
 func fullRecords(config *tls.Config) *tls.Config {
@@ -43,25 +39,26 @@ const batchSize = 68 << 10
 
 var batches = sync.Pool{New: func() any { return new([batchSize]byte) }}
 
-// Batcher is the connection below TLS. Between Begin and Flush it collects what is written.
-type Batcher struct {
+// RecordBatcher is the connection below TLS. Between Begin and Flush it collects what is written.
+// All cryptography is crypto/tls's, which writes each record by itself.
+type RecordBatcher struct {
 	net.Conn
 	mu    sync.Mutex // crypto/tls also writes from the reader's goroutine, to answer a key update
 	batch []byte     // nil outside a batch
 }
 
 // NetConn is the connection below.
-func (b *Batcher) NetConn() net.Conn { return b.Conn }
+func (b *RecordBatcher) NetConn() net.Conn { return b.Conn }
 
 // Begin starts a batch.
-func (b *Batcher) Begin() {
+func (b *RecordBatcher) Begin() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.batch = batches.Get().(*[batchSize]byte)[:0] //nolint:errcheck // the pool has nothing else
 }
 
 // Write implements net.Conn. A batch that is full is written, and goes on.
-func (b *Batcher) Write(p []byte) (int, error) {
+func (b *RecordBatcher) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(p) > cap(b.batch)-len(b.batch) {
@@ -77,7 +74,7 @@ func (b *Batcher) Write(p []byte) (int, error) {
 }
 
 // Flush writes the batch and ends it.
-func (b *Batcher) Flush() error {
+func (b *RecordBatcher) Flush() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	err := b.writeBatch()
@@ -86,7 +83,7 @@ func (b *Batcher) Flush() error {
 	return err
 }
 
-func (b *Batcher) writeBatch() error {
+func (b *RecordBatcher) writeBatch() error {
 	if len(b.batch) == 0 {
 		return nil
 	}

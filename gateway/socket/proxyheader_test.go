@@ -1,4 +1,4 @@
-package proxyproto
+package socket
 
 import (
 	"encoding/hex"
@@ -23,7 +23,7 @@ func TestHeader(t *testing.T) {
 		if c.from != "" {
 			from = netip.MustParseAddrPort(c.from)
 		}
-		got := hex.EncodeToString(Header(from, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.to))))
+		got := hex.EncodeToString(ProxyHeader(from, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.to))))
 		if got != start+c.want {
 			t.Errorf("%s: got\n%s, want\n%s", name, got, start+c.want)
 		}

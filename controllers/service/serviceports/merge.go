@@ -1,5 +1,8 @@
-// Package importports says which ports an import has. It is pure, so any goroutine may call it.
-package importports
+// Package serviceports says which ports an import has, and which ports of a service this cluster's gateways do not carry.
+//
+// It owns the message of the condition ProtocolsSupported, so that exports and imports agree. That message never names a TCP port.
+// The package is pure, so any goroutine may call it.
+package serviceports
 
 import (
 	"slices"
