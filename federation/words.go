@@ -132,3 +132,19 @@ func (v PolicyVersion) ReachWords() []string {
 	}
 	return out
 }
+
+// Abridge joins the first most items with a separator, and counts the others: "a, b and 3 more".
+func Abridge[T ~string](items []T, separator string, most int) string {
+	shown := make([]string, min(len(items), most))
+	for i := range shown {
+		shown[i] = string(items[i])
+	}
+	text, more := strings.Join(shown, separator), len(items)-len(shown)
+	switch {
+	case more == 0:
+		return text
+	case separator == ", ":
+		separator = " "
+	}
+	return fmt.Sprintf("%s%sand %d more", text, separator, more)
+}

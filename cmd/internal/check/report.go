@@ -8,6 +8,8 @@ import (
 	"unicode"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/causeway-mesh/causeway/federation"
 )
 
 // Status is the outcome of a check.
@@ -139,9 +141,4 @@ func plain(text string) string {
 // maxNames is how many names a message lists.
 const maxNames = 8
 
-func list(names []string) string {
-	if len(names) > maxNames {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNames], ", "), len(names)-maxNames)
-	}
-	return strings.Join(names, ", ")
-}
+func list(names []string) string { return federation.Abridge(names, ", ", maxNames) }

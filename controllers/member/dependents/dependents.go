@@ -13,7 +13,6 @@ package dependents
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
@@ -74,13 +73,5 @@ func On(c Cluster) (Dependence, bool) {
 }
 
 func names(clusters []federation.ClusterName) string {
-	var shown []string
-	for _, c := range clusters[:min(len(clusters), maxNames)] {
-		shown = append(shown, string(c))
-	}
-	text := strings.Join(shown, ", ")
-	if more := len(clusters) - maxNames; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return federation.Abridge(clusters, ", ", maxNames)
 }

@@ -1,7 +1,6 @@
 package httproute
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -163,9 +163,5 @@ func joined(problems []problem, separator string) string {
 			messages = append(messages, p.message)
 		}
 	}
-	more := ""
-	if len(messages) > maxListed {
-		messages, more = messages[:maxListed], fmt.Sprintf(" (and %d more)", len(messages)-maxListed)
-	}
-	return strings.Join(messages, separator) + more
+	return federation.Abridge(messages, separator, maxListed)
 }

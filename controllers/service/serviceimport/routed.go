@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -210,10 +209,4 @@ func destination(d *routing.Decision) (reason, text string) {
 	return reason, text
 }
 
-func firstOf(all []string, separator string) string {
-	const most = 8
-	if len(all) > most {
-		return strings.Join(all[:most], separator) + " …"
-	}
-	return strings.Join(all, separator)
-}
+func firstOf(all []string, separator string) string { return federation.Abridge(all, separator, 8) }

@@ -83,12 +83,7 @@ func unfencedCallers(view *reconcile.View, want *federation.Policy) string {
 	return ""
 }
 
-func firstFew(names []string) string {
-	if more := len(names) - federation.MaxBypasses; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:federation.MaxBypasses], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
+func firstFew(names []string) string { return federation.Abridge(names, ", ", federation.MaxBypasses) }
 
 // pastHolds warns of the bound Services whose callers return to their own cluster's pods, although a policy has manual failback or near.
 func pastHolds(view *reconcile.View, p *federation.Policy) []string {

@@ -149,13 +149,10 @@ func whereItHolds(have *reconcile.HeldPolicy, refused []rollout.Refusal) string 
 		return text
 	}
 	var by []string
-	for _, r := range refused[:min(len(refused), maxRefusers)] {
+	for _, r := range refused {
 		by = append(by, fmt.Sprintf("%s (%s: %s)", r.Cluster, r.Reason, r.Message))
 	}
-	if more := len(refused) - maxRefusers; more > 0 {
-		by = append(by, fmt.Sprintf("%d more", more))
-	}
-	return text + "; not followed by " + strings.Join(by, ", ")
+	return text + "; not followed by " + federation.Abridge(by, ", ", maxRefusers)
 }
 
 // maxRefusers is how many members a condition names.

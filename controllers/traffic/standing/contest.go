@@ -105,13 +105,10 @@ func (c Contest) Exceptions() string {
 		return ""
 	}
 	var parts []string
-	for _, e := range c.except[:min(len(c.except), shownExceptions)] {
+	for _, e := range c.except {
 		parts = append(parts, fmt.Sprintf("%s (%s)", e.service.Name, e.by))
 	}
-	if more := len(c.except) - shownExceptions; more > 0 {
-		parts = append(parts, fmt.Sprintf("%d more", more))
-	}
-	return "; more specific policies override it for " + strings.Join(parts, ", ")
+	return "; more specific policies override it for " + federation.Abridge(parts, ", ", shownExceptions)
 }
 
 // maxRules is what the API admits.

@@ -3,7 +3,6 @@ package destination
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
 )
@@ -97,10 +96,4 @@ func Escapes(ports []Assessment) bool {
 	return 2*escaping >= moving
 }
 
-func firstFew(texts []string) string {
-	const shown = 3
-	if len(texts) > shown {
-		return fmt.Sprintf("%s; and %d more", strings.Join(texts[:shown], "; "), len(texts)-shown)
-	}
-	return strings.Join(texts, "; ")
-}
+func firstFew(texts []string) string { return federation.Abridge(texts, "; ", 3) }

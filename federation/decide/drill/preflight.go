@@ -194,13 +194,7 @@ func unserved(atlas *routing.Atlas, self federation.ClusterName, specs []federat
 	return out
 }
 
-func some(names []string) string {
-	const most = 5
-	if len(names) > most {
-		return strings.Join(names[:most], ", ") + " …"
-	}
-	return strings.Join(names, ", ")
-}
+func some(names []string) string { return federation.Abridge(names, ", ", 5) }
 
 // outOfReach finds an objective that is shorter than it takes to notice the fault.
 func outOfReach(spec federation.DrillSpec) Finding {

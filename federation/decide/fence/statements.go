@@ -2,7 +2,6 @@ package fence
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -130,14 +129,4 @@ func Pending(active federation.ClusterName, exports []federation.Export) string 
 	return fmt.Sprintf("waiting for the operator of %s to read the promotion and write its claim to the policy store", active)
 }
 
-func join(clusters []federation.ClusterName) string {
-	const most = 5
-	var names []string
-	for _, c := range clusters[:min(len(clusters), most)] {
-		names = append(names, string(c))
-	}
-	if len(clusters) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(clusters)-most)
-	}
-	return strings.Join(names, ", ")
-}
+func join(clusters []federation.ClusterName) string { return federation.Abridge(clusters, ", ", 5) }

@@ -3,7 +3,6 @@ package rollout
 import (
 	"fmt"
 	"maps"
-	"strings"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -94,13 +93,4 @@ func (w watch) unproved(c change, ended int) string {
 // shown is how many names a message spells out.
 const shown = 5
 
-func some[T ~string](names []T) string {
-	var out []string
-	for _, n := range names[:min(len(names), shown)] {
-		out = append(out, string(n))
-	}
-	if more := len(names) - shown; more > 0 {
-		out = append(out, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(out, ", ")
-}
+func some[T ~string](names []T) string { return federation.Abridge(names, ", ", shown) }

@@ -1,10 +1,8 @@
 package routing
 
 import (
-	"fmt"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
 )
@@ -68,9 +66,6 @@ func unusedEntries(r *federation.Rules, members []federation.Member) (out []stri
 }
 
 func firstNames(names []string) string {
-	const shown = 8
-	if slices.Sort(names); len(names) > shown {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
-	}
-	return strings.Join(names, ", ")
+	slices.Sort(names)
+	return federation.Abridge(names, ", ", 8)
 }

@@ -23,12 +23,7 @@ func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 const maxNamed = 3
 
 // someOf lists the first names, and counts the others. It overwrites names.
-func someOf(names []string) string {
-	if names = slices.Compact(names); len(names) > maxNamed {
-		names = append(names[:maxNamed], fmt.Sprintf("%d more", len(names)-maxNamed))
-	}
-	return strings.Join(names, ", ")
-}
+func someOf(names []string) string { return federation.Abridge(slices.Compact(names), ", ", maxNamed) }
 
 // noReports begins the sentence of a cluster whose calls are unknown.
 const noReports = "Cause unknown: no gateway"

@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 )
 
@@ -148,8 +149,8 @@ func (h History) Size() int {
 // Certificates returns those in a PEM text, and skips all else.
 func Certificates(text []byte) []*x509.Certificate {
 	var out []*x509.Certificate
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if c, err := x509.ParseCertificate(block.Bytes); block.Type == "CERTIFICATE" && err == nil {
+	for _, der := range explain.CertificatesIn(text) {
+		if c, err := x509.ParseCertificate(der); err == nil {
 			out = append(out, c)
 		}
 	}
