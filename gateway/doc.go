@@ -3,7 +3,7 @@
 // goes on forwarding, probing and failing over with nobody to ask.
 //
 // It owns their wiring, and the order in which they start and stop. It leaves the table in force to
-// internal/rules, the end of what that forbids to internal/sweep, the planning of paths to internal/peers, the
+// gateway/rules, the end of what that forbids to gateway/sweep, the planning of paths to gateway/peers, the
 // frames and probes to gateway/tunnel, the order of tries to gateway/upstream/balance,
 // admission to gateway/ingress, and where tables come from to
 // federation/dataplane/routefeed.

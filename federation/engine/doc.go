@@ -4,7 +4,7 @@
 // result: a table to the gateways, health to gossip, a View to readers.
 //
 // It owns the lifecycles of the store client and of the cluster's gossip member. It leaves the decisions
-// to reconcile, rollouts and drills to internal/coordinator and internal/drillagent, and everything that
+// to reconcile, rollouts and drills to its subpackages coordinator and drillagent, and everything that
 // is written to the API server to the controllers.
 //
 // All methods may be called from any goroutine. Run is the only writer of View;

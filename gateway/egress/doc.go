@@ -6,8 +6,8 @@
 //
 //	ports.go, egress.go   its port is opened, and it is accepted
 //	serve.go              it is found to speak HTTP, or not
-//	internal/session      HTTP: each request goes its own way; that package's comment leads on
-//	internal/upstream     a pod or a peer gateway is found that accepts
+//	egress/downstream     HTTP: each request goes its own way; that package's comment leads on
+//	upstream              a pod or a peer gateway is found that accepts
 //	passage.go            TCP: bytes are copied to the connection's end (udpflow.go for UDP)
 //
 // Meanwhile gateway/inflight ends what has lost its access or its place, when review.go asks.
