@@ -51,7 +51,7 @@ func unnamedGateways(ctx context.Context, kube client.Reader) (Changes, error) {
 		}
 		out = append(out, Change{
 			Object: "Service " + key.String(),
-			Effect: "its EndpointSlices will no longer name the gateways' pods and nodes. Only a load balancer that targets pods, or `internalTrafficPolicy: Local`, needs them.",
+			Effect: "its EndpointSlices will no longer name the gateways' pods and nodes. Only a load balancer that targets pods needs them.",
 			Remedy: fmt.Sprintf("to keep the names, run `kubectl --namespace %s annotate service %s %s=true`. If nothing needs them, give it the value false.",
 				key.Namespace, key.Name, boundservice.AnnotationNameGateways),
 		})
