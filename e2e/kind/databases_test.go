@@ -186,7 +186,9 @@ func (s *databaseStory) hangRedis(t *testing.T) {
 	for _, cluster := range pair {
 		run(t, cluster, "redis", "exec "+s.programs+"/redis-server --protected-mode no --dir /tmp --pidfile /tmp/pid")
 		shop(t).apply(cluster, service("redis", "selector: {app: redis}, ports: [{port: 6379}]"))
-		ctlIn(cluster).Run(t, "export shop/redis", "--health-check Redis")
+		printed, err := s.reader.Run(t.Context(), manual.Block{Text: "causewayctl export shop/redis --context " + cluster}) // with its warnings
+		noError(t, err)
+		story.Contains(t, printed, "--health-check Redis")
 	}
 	fence(t, "redis", lost)
 	run(t, consumer, "pool", redisPool)
