@@ -3,6 +3,7 @@ package affinity
 import (
 	"cmp"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -74,12 +75,14 @@ func setCookie(name, text string, by federation.HTTPSession) string {
 // cookies returns the Set-Cookie value of each cookie that the client lacks.
 func (a *Answer) cookies(podCookies []string) (cookies []string) {
 	j, next, appCookie := a.Session.jar, a.next(), a.isAppCookie(podCookies)
-	if lax := j.by; lax.SameSite == "Strict" && next != j.lax {
+	// Cookies that the browser has left out stay as they are, unless this pod may have begun a new login. It leaves
+	// out the Lax one too, except from a GET.
+	keep := j.mayLack(a.Method) && (len(podCookies) == 0 || j.lax.key != 0)
+	if lax := j.by; lax.SameSite == "Strict" && next != j.lax && (!keep || a.Method == http.MethodGet) {
 		lax.SameSite = "Lax"
 		cookies = append(cookies, setCookie(j.portCookie()+laxSuffix, next.format(portLen), lax))
 	}
-	// Cookies that the browser has left out stay as they are, unless this pod may have begun a new login.
-	if j.mayLack(a.Method) && (len(podCookies) == 0 || j.lax.key != 0) {
+	if keep {
 		return cookies
 	}
 	plain := j.plain()

@@ -194,3 +194,21 @@ func FuzzCookies(f *testing.F) {
 		}
 	})
 }
+
+func TestAPostFromAnotherSiteReplacesCookiesOnlyWithALogin(t *testing.T) {
+	t.Parallel()
+	h, err := http1.ParseRequest("POST / HTTP/1.1\r\nHost: shop\r\nSec-Fetch-Site: cross-site\r\n\r\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for sameSite, want := range map[string][2]int{"Strict": {0, 3}, "Lax": {0, 2}, "": {0, 2}, "None": {2, 2}} {
+		r := twoOfATier(500)
+		r.HTTP.Session.SameSite = sameSite
+		for i, head := range []string{"302 Found", "302 Found|Set-Cookie: login=1"} {
+			got := respond(t, Answer{Session: Of(r, h, netip.Addr{}), Route: r, Method: http.MethodPost, Cluster: "east", Pod: 1}, head)
+			if n := strings.Count(got.Raw, "Set-Cookie: route"); n != want[i] {
+				t.Errorf("SameSite=%s, %s: %d cookies, want %d", sameSite, head, n, want[i])
+			}
+		}
+	}
+}
