@@ -48,12 +48,17 @@ func (n PodNote) append(b []byte) []byte {
 	return append(binary.BigEndian.AppendUint16(b, n.Port), byte(n.Outliers.Symptom), n.Outliers.Count, n.Outliers.Avoided)
 }
 
+// afterTiming skips the Timing, if what follows the Choice in a recordPod has one.
+func afterTiming(b []byte) []byte {
+	if len(b) >= timingSize {
+		return b[timingSize:]
+	}
+	return b
+}
+
 // parseNote reads what follows the Choice in a recordPod.
 func parseNote(b []byte) PodNote {
-	if len(b) >= timingSize {
-		b = b[timingSize:]
-	}
-	if len(b) < noteSize {
+	if b = afterTiming(b); len(b) < noteSize {
 		return PodNote{}
 	}
 	return PodNote{Port: binary.BigEndian.Uint16(b), Outliers: table.Outliers{Symptom: table.PodSymptom(b[2]), Count: b[3], Avoided: b[4]}.Checked()}

@@ -21,10 +21,8 @@ const (
 	endFlag      = 0x80
 	// maxRecord bounds what is not data. A header list's lengths take less than HPACK counts for them.
 	maxRecord = maxResponseHead
-	// podRecordSize is the least payload of a recordPod: four bytes for Choice.Pod, and one for the flags.
+	// podRecordSize is the least payload of a recordPod: four bytes for Choice.Pod, and one for Choice.Another.
 	podRecordSize = 5
-	// The flags of a recordPod.
-	anotherFlag, detourFlag = 1, 2
 )
 
 type recordKind uint8
@@ -83,9 +81,19 @@ func appendFields(b []byte, fields h2.Fields) []byte {
 	return b
 }
 
-// append appends the first podRecordSize bytes of a recordPod.
-func (c Choice) append(b []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(b, c.Pod), flag(c.Another)*anotherFlag|flag(c.Detour)*detourFlag)
+// appendPod appends the payload of a recordPod. Choice.Detour is one more byte behind the note, which release 0.9.0 ignores.
+func appendPod(b []byte, c Choice, t Timing, n PodNote) []byte {
+	b = n.append(t.append(append(binary.BigEndian.AppendUint32(b, c.Pod), flag(c.Another))))
+	if c.Detour {
+		b = append(b, 1)
+	}
+	return b
+}
+
+// parseChoice reads the payload of a recordPod.
+func parseChoice(payload []byte) Choice {
+	rest := afterTiming(payload[podRecordSize:])
+	return Choice{Pod: binary.BigEndian.Uint32(payload), Another: payload[4] != 0, Detour: len(rest) > noteSize && rest[noteSize] != 0}
 }
 
 func flag(set bool) byte {
@@ -302,7 +310,7 @@ func (r *recordReader) decode(p *Part, kind recordKind, payload []byte, end bool
 	case recordTrailer:
 		p.Trailer, err = parseFields(payload)
 	case recordPod:
-		r.pod = Choice{Pod: binary.BigEndian.Uint32(payload), Another: payload[4]&anotherFlag != 0, Detour: payload[4]&detourFlag != 0}
+		r.pod = parseChoice(payload)
 		r.timing, r.note = parseTiming(payload[podRecordSize:]), parseNote(payload[podRecordSize:])
 	case recordFailure:
 		return parseFailure(payload)

@@ -113,7 +113,7 @@ func (c *streamClient) send(to io.Writer, build func([]byte) []byte) error {
 	_, err := writeJoined(to, func(b []byte) []byte {
 		if !c.told {
 			b = appendRecord(b, recordPod, false, func(b []byte) []byte {
-				return c.pod.Note().append(c.timing.append(c.pod.Choice.append(b)))
+				return appendPod(b, c.pod.Choice, c.timing, c.pod.Note())
 			})
 			c.told = true
 		}
