@@ -68,7 +68,7 @@ func (g *Ingress) admitConnection(ctx context.Context, in *tunnel.Incoming, c *c
 	}
 	var pod uint32
 	if in.Request.Session != 0 || served.HTTP && served.Affinity { // the opener may set a cookie
-		pod = g.deps.Pods.PodToPin(&served, in.Request.SessionPod, endpoint.Remote())
+		pod = g.deps.Pods.PodToPin(new(g.deps.Table().Served[c.Port]), in.Request.SessionPod, endpoint.Remote())
 	}
 	if err := in.Accept(pod); err != nil {
 		tunnel.Reset(endpoint)

@@ -17,7 +17,7 @@ const groupPatience = 4 * endpoint.Quick
 
 // Connect picks a pod for a plain TCP connection, dials it, and judges it by what becomes of the connection.
 func (w *Watch) Connect(ctx context.Context, served table.Served, r endpoint.Request, wait endpoint.Wait) (*socket.Conn, error) {
-	if r.Pod != "" || len(served.Endpoints) < 2 && len(served.Drained)+len(served.Terminating) == 0 {
+	if r.Pod != "" || len(served.Endpoints) < 2 && len(served.Drained) == 0 && (r.SessionPod == 0 || len(served.Terminating) == 0) {
 		return endpoint.Connect(ctx, served, r, wait)
 	}
 	p, err := w.Pick(&served, r, nil)

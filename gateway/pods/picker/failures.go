@@ -14,6 +14,8 @@ const (
 	deadAfter = 3
 	// outageGap is how long a pod must have gone without a failure for the next one to begin a new outage.
 	outageGap = time.Minute
+	// maxStalls is how many runs of unanswered calls may still be pauses. The end of one pause can look like two.
+	maxStalls = 2
 )
 
 // failures are the latest failed calls of a pod that has sessions. They tell a sick pod from one that is degraded because of a
@@ -28,10 +30,15 @@ type failures struct {
 	since, until time.Duration
 	// errors says that the latest failure was an error, and not a connection or an answer that did not come.
 	errors bool
+	// stalls counts the runs of failed calls between served ones, back to the last quiet outageGap.
+	stalls int
 }
 
 // fail enters a failed call or dial.
 func (f *failures) fail(now time.Duration, isError bool) {
+	if len(f.latest) == 0 || now-f.latest[len(f.latest)-1].at > outageGap {
+		f.stalls = 0
+	}
 	f.errors = isError
 	f.extend(now)
 }
@@ -47,8 +54,8 @@ func (f *failures) extend(now time.Duration) {
 // lasts says whether the pod has failed for so long that its sessions leave it for good. f may be nil.
 func (f *failures) lasts() bool { return f != nil && f.until-f.since >= affinityProbeTimeout }
 
-// paused says whether all that speaks against the pod is a short silence.
-func (f *failures) paused() bool { return !f.errors && !f.lasts() }
+// paused says whether all that speaks against the pod is a short silence. A pod that keeps hanging on a part of its calls has not paused.
+func (f *failures) paused() bool { return !f.errors && !f.lasts() && f.stalls <= maxStalls }
 
 type failure struct {
 	at      time.Duration
@@ -56,6 +63,9 @@ type failure struct {
 }
 
 func (f *failures) add(now time.Duration, session uint64) {
+	if f.run == 0 {
+		f.stalls++
+	}
 	f.latest = append(slices.Delete(f.latest, 0, max(0, len(f.latest)+1-maxFailures)), failure{now, session})
 	f.run++
 }
@@ -120,8 +130,8 @@ func (p *Pick) noteOutcome(now time.Duration, o degraded.Outcome) {
 	case f == nil, p.failed:
 	case o == degraded.Failed, o == degraded.Abandoned, o == degraded.Dropped, o == degraded.Throttled:
 		p.failed, p.served = true, false
-		f.add(now, p.session)
 		f.fail(now, o != degraded.Abandoned)
+		f.add(now, p.session)
 	case o != degraded.Void && o != degraded.Canceled && o != degraded.Declined: // an answer
 		f.since, f.until = 0, 0
 		p.served = p.served || o == degraded.Served || o == degraded.Redirected // a gRPC status may yet undo that

@@ -1,10 +1,14 @@
 package picker
 
 import (
+	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
 )
 
 func TestOnlyTheSessionsThatHaveMostFailuresLeaveAPod(t *testing.T) {
@@ -75,5 +79,45 @@ func TestASessionWaitsForAnEjectedPodThatHasOnlyPaused(t *testing.T) {
 	}
 	if f.extend(2*outageGap + affinityProbeTimeout); !f.lasts() {
 		t.Error("the pod keeps its sessions")
+	}
+}
+
+func TestAPodThatHangsOnHalfOfItsCallsHasNotPaused(t *testing.T) {
+	t.Parallel()
+	w, served := new(Watch), &table.Served{Endpoints: []string{a, b}}
+	var pod *Pod
+	for _, o := range slices.Repeat([]degraded.Outcome{degraded.Served, degraded.Abandoned}, maxStalls+1) {
+		p, err := w.Pick(served, endpoint.Request{Session: 1, SessionPod: podID("", a)}, nil)
+		if err != nil || p.Pod.Address != a || !p.Pod.failures.paused() {
+			t.Fatalf("too early, the session has got %+v: %v", p.Pod, err)
+		}
+		p.Report(o)
+		p.Done()
+		pod = p.Pod
+	}
+	if pod.failures.paused() {
+		t.Error("its sessions would never leave it")
+	}
+}
+
+func TestASessionHasNoSubstituteOnceAllPodsHaveGone(t *testing.T) {
+	t.Parallel()
+	w := new(Watch)
+	p, err := w.Pick(&table.Served{Endpoints: []string{a, b}}, endpoint.Request{Session: 1}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.Pick(&table.Served{}, endpoint.Request{}, nil); err == nil || len(p.substitute(nil)) > 0 {
+		t.Errorf("the substitute is %v; a new pick: %v", p.substitute(nil), err)
+	}
+}
+
+func TestATerminatingPodLetsNoLastReadyPodBeSetAside(t *testing.T) {
+	t.Parallel()
+	w := &Watch{pods: map[netip.AddrPort]*probed{netip.MustParseAddrPort(a): {aside: true}}}
+	s := w.lock(&table.Served{Endpoints: []string{a}, Terminating: []string{b}}, 0)
+	defer s.mu.Unlock()
+	if marks := s.pods[0].marks; marks != 0 {
+		t.Errorf("the only ready pod has the marks %b", marks)
 	}
 }

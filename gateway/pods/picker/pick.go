@@ -49,7 +49,7 @@ func (w *Watch) Pick(served *table.Served, r endpoint.Request, avoid []uint32) (
 func (w *Watch) pickAt(now time.Duration, served *table.Served, r endpoint.Request, avoid []uint32) (Pick, error) {
 	s := w.lock(served, now)
 	defer s.mu.Unlock()
-	p := Pick{Outliers: s.outliers, watch: w, service: s, affinity: served.Affinity && r.Session == 0, alone: len(s.byAddress) < 2,
+	p := Pick{Outliers: s.outliers, watch: w, service: s, affinity: served.Affinity && r.Session == 0, alone: len(s.pods) < 2,
 		session: r.Session, probeTimeout: probeTimeout}
 	if r.Session != 0 {
 		s.sessionsUntil = now + forgetAfter
@@ -67,7 +67,7 @@ func (w *Watch) pickAt(now time.Duration, served *table.Served, r endpoint.Reque
 	case len(s.pods) == 0:
 		return Pick{}, endpoint.ErrNone
 	case r.Session != 0:
-		p.pinned = s.withID(r.SessionPod)
+		p.pinned, p.alone = s.withID(r.SessionPod), len(s.listed) < 2
 		p.Pod, p.Another = s.pickForSession(r.Session, p.pinned, avoid, now)
 	case served.Affinity && r.Client.IsValid():
 		p.Pod = s.pickSticky(r, now)

@@ -30,7 +30,7 @@ func podID(instance, address string) uint32 {
 }
 
 // PodToPin returns the ID that a session's cookie gets after a pod has accepted its connection. On a detour that
-// stays the ID of the pod that the cookie has named.
+// stays the ID of the pod that the cookie has named. served is of the table in force, not of the one before the dial.
 func (w *Watch) PodToPin(served *table.Served, pinned uint32, accepted netip.AddrPort) uint32 {
 	now := time.Since(epoch)
 	s := w.lock(served, now)
@@ -51,10 +51,13 @@ func (p *Pick) Detour() bool {
 	return !p.pinned.failures.lasts()
 }
 
-// substitute returns the address of the pod that the session would get without the picked one.
+// substitute returns the address of the pod that the session would get without the picked one; none if all pods have gone meanwhile.
 func (p *Pick) substitute(avoid []uint32) []string {
 	p.service.mu.Lock()
 	defer p.service.mu.Unlock()
+	if len(p.service.pods) == 0 {
+		return nil
+	}
 	next, _ := p.service.pickForSession(p.session, nil, append(slices.Clip(avoid), p.Pod.ID), time.Since(epoch))
 	return []string{next.Address}
 }

@@ -103,16 +103,22 @@ func (w *Watch) Close() {
 }
 
 // markSilent marks the pods that do not react to a probe.
-func (w *Watch) markSilent(pods []*Pod) {
+func (w *Watch) markSilent(s *service) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var silent []*Pod
-	for _, one := range pods {
-		if p := w.pods[one.at]; p != nil && p.aside {
+	for i, one := range s.listed {
+		p := w.pods[one.at]
+		switch aside := p != nil && p.aside; {
+		case i >= len(s.pods): // it terminates: the kubelet judges it, and no health check does
+			if one.marks = 0; aside {
+				one.marks = rankSilent
+			}
+		case aside:
 			silent, p.wanted = append(silent, one), time.Now()
 		}
 	}
-	for i := 0; i < len(silent) && 3*len(silent) <= 2*len(pods); i++ {
+	for i := 0; i < len(silent) && 3*len(silent) <= 2*len(s.pods); i++ {
 		silent[i].marks |= rankSilent
 	}
 }
@@ -254,15 +260,12 @@ func (w *Watch) lock(served *table.Served, now time.Duration) *service {
 	if s.update(served); m != s.marked {
 		s.marked, s.markedAt = m, now
 		m.result.mark(s, m.checked)
-		for _, p := range s.listed[len(s.pods):] {
-			p.marks = 0 // the kubelet judges a terminating pod, and no health check does
-		}
-		w.markSilent(s.listed)
+		w.markSilent(s)
 		s.regroup()
 	} else if now-s.markedAt > refreshEvery {
 		s.markedAt = now
-		w.markSilent(s.listed) // which keeps the probes going
-		clear(s.zones)         // some may be of older tables
+		w.markSilent(s) // which keeps the probes going
+		clear(s.zones)  // some may be of older tables
 	}
 	return s
 }
