@@ -27,7 +27,8 @@ func rolloutsStory(t *testing.T) {
 		chapter{"ADeploymentIsExportedWithSessionsAndHeadless", exportForRollouts},
 		chapter{"UsersKeepAPodThatPausesOrTerminates", sessionsUnderRollouts},
 		chapter{"PodAddressesWorkWhileDNSHasThem", headlessUnderRollouts},
-		chapter{"AnEvictedDNSServerKnowsNewNames", dnsUnderRollouts},
+		chapter{"AnEvictedDNSServerKnowsNewNames", func(t *testing.T) { dnsUnderRollouts(t, "tcp", repeats) }},
+		chapter{"NoQueryOverUDPIsLostEither", dnsOverUDP},
 	)
 }
 
@@ -156,11 +157,26 @@ func headlessUnderRollouts(t *testing.T) {
 	play("headless-gateway-rollout", func() { rollout(t, consumer, "statefulset/causeway-gateway") })
 }
 
+// dnsOverUDP has the cluster's DNS forward as kube-dns and OpenShift do.
+func dnsOverUDP(t *testing.T) {
+	system := testCase{t: t, namespace: "kube-system"}
+	load := func(corefile string) {
+		system.kubectl(consumer, "patch", "configmap", "coredns", "--patch", fmt.Sprintf(`{"data": {"Corefile": %q}}`, corefile))
+		system.kubectl(consumer, "rollout", "restart", "deployment/coredns")
+		system.kubectl(consumer, "rollout", "status", "deployment/coredns", "--timeout=120s", "--request-timeout=0")
+		awaitPods(t, consumer, system.namespace, "k8s-app=kube-dns", 2)
+	}
+	corefile := system.kubectl(consumer, "get", "configmap", "coredns", "--output", "jsonpath={.data.Corefile}") + "\n"
+	load(strings.Replace(corefile, "        force_tcp\n", "", 1))
+	dnsUnderRollouts(t, "udp", 2)
+	load(corefile)
+}
+
 // dnsUnderRollouts keeps the connections of the cluster's DNS busy, so that they stay at the servers that stop.
-func dnsUnderRollouts(t *testing.T) {
+func dnsUnderRollouts(t *testing.T, protocol string, times int) {
 	const servers = "app.kubernetes.io/name=causeway-dns"
 	s, c := shop(t), newCase(t, "names")
-	calls := callUntilEnd(t, consumer, "names", s.imported("checkout"))
+	calls := callUntilEnd(t, consumer, "names-"+protocol, s.imported("checkout"))
 	// resolves is how long a name is denied from now on.
 	resolves := func(name string) (after time.Duration) {
 		began := time.Now()
@@ -173,8 +189,8 @@ func dnsUnderRollouts(t *testing.T) {
 		}, "lookup", "-n", "10", "-pause", "20ms", name+".")
 		return after
 	}
-	for i := range repeats {
-		name, begin := fmt.Sprint("new-", i), time.Now()
+	for i := range times {
+		name, begin := fmt.Sprint(protocol, "-", i), time.Now()
 		if oldest := awaitPods(t, consumer, "causeway-system", servers, 2)[0]; i%2 == 0 {
 			_, err := lab.Apply(t.Context(), consumer, fmt.Sprintf(`{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": %q}}`, oldest),
 				"create", "--raw", "/api/v1/namespaces/causeway-system/pods/"+oldest+"/eviction", "-f", "-")
