@@ -155,4 +155,4 @@ func (d Degradation) what() string {
 	return "bad" // a symptom of a later release
 }
 
-func percent(thousandths uint16) string { return fmt.Sprintf("%d %%", (thousandths+5)/10) }
+func percent(thousandths uint16) string { return WholePercent(float64(thousandths) / 1000) }

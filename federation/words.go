@@ -3,6 +3,7 @@ package federation
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -85,7 +86,13 @@ func (r Residency) Words() []string {
 	return out
 }
 
-// Percent writes thousandths, such as 2.5%.
+// WholePercent writes a share for a sentence, such as 13 %. It rounds halves up, also those that a float64 only comes near.
+func WholePercent(share float64) string { return fmt.Sprintf("%.0f %%", math.Round(100*share+1e-9)) }
+
+// DecimalPercent writes a share for a table, such as 12.5%.
+func DecimalPercent(share float64) string { return fmt.Sprintf("%.1f%%", 100*share) }
+
+// Percent writes thousandths as a manifest has them, such as 2.5%.
 func Percent(perMille uint16) string {
 	return strconv.FormatFloat(float64(perMille)/10, 'f', -1, 64) + "%"
 }

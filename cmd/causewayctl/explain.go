@@ -308,7 +308,7 @@ func percent(perMille *uint16) string {
 	if perMille == nil {
 		return "-"
 	}
-	return fmt.Sprintf("%.1f%%", float64(*perMille)/10)
+	return federation.DecimalPercent(float64(*perMille) / 1000)
 }
 
 func zones(c explain.Candidate) string {

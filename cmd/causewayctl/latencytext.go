@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -71,7 +72,7 @@ func pairList(w io.Writer, pairs []explain.RegionPair) {
 	for _, p := range pairs {
 		estimated := p.State == explain.PairEstimated
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.From, p.To, p.State, rtt(p.RTTMS), rtt(p.UsualMS), rtt(p.P50MS), rtt(p.P99MS),
-			unless(estimated || p.RTTMS == 0, fmt.Sprintf("%.1f%%", 100*p.Loss)),
+			unless(estimated || p.RTTMS == 0, federation.DecimalPercent(p.Loss)),
 			unless(estimated || p.State == explain.PairStale || p.State == explain.PairUnknown, fmt.Sprintf("%d/%d", p.Links-p.LinksDown, p.Links)),
 			unless(estimated, age(p.AgeMS)))
 	}

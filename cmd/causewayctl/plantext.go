@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -175,7 +175,7 @@ func part(p float64) string {
 	if percent := 100 * p; percent > 0 && percent < 1 {
 		return "< 1 %"
 	}
-	return fmt.Sprintf("%.0f %%", math.Round(100*p))
+	return federation.WholePercent(p)
 }
 
 // tries are the targets in order, which has the last resorts last; those of one tier are joined by +.

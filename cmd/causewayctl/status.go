@@ -102,7 +102,7 @@ func statusTable(w io.Writer, s explain.Status) {
 			continue
 		}
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s ago\n", l.From, l.To, linkState(l),
-			rtt(l.RTTMS), rtt(l.JitterMS), unless(l.RTTMS == 0, fmt.Sprintf("%.1f%%", 100*l.Loss)), age(l.AgeMS))
+			rtt(l.RTTMS), rtt(l.JitterMS), unless(l.RTTMS == 0, federation.DecimalPercent(l.Loss)), age(l.AgeMS))
 	}
 	_, _ = fmt.Fprintln(w, "\nGATEWAY\tCONNECTED\tADVERTISES\tTABLE\tTROUBLE")
 	for _, g := range s.Gateways {

@@ -171,7 +171,7 @@ func (c change) compare(m measured, reading Reading) failure {
 	return failure{}
 }
 
-func percent(perMille uint16) string { return fmt.Sprintf("%.1f%%", float64(perMille)/10) }
+func percent(perMille uint16) string { return federation.DecimalPercent(float64(perMille) / 1000) }
 
 // unknown are the measurements that the plan bounds and nobody has.
 func (c change) unknown(clusters []federation.ClusterName) []string {

@@ -211,7 +211,7 @@ func (s *suspect) feltText(name string) string {
 		if s.own.Failing == 0 {
 			return text + ", and other tries have served their callers."
 		}
-		return fmt.Sprintf("%s, and %s of its calls.", text, percent(s.own.Failing))
+		return fmt.Sprintf("%s, and %s of its calls.", text, federation.WholePercent(s.own.Failing))
 	}
 }
 

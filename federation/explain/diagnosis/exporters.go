@@ -157,7 +157,7 @@ func (s *State) exporters() (out []fact) {
 			f.text, f.next = s.obstacle(c)
 			f.text = asSentence(f.text, c.Cluster) + s.goesTo()
 		case serves && c.Errors.Known && c.Errors.PerMille >= notableErrors && !s.ForOwner:
-			f.text, f.figures = fmt.Sprintf("The pods in %s refuse or reset connections", c.Cluster), percent(float64(c.Errors.PerMille)/1000)+" of those from all clusters"
+			f.text, f.figures = fmt.Sprintf("The pods in %s refuse or reset connections", c.Cluster), federation.WholePercent(float64(c.Errors.PerMille)/1000)+" of those from all clusters"
 			f.next = s.checkPods(c)
 		case serves && c.Ready < c.Total && (!s.ForOwner || uint64(c.Ready)*1000 < uint64(c.Total)*uint64(s.Decision.Spill.Threshold)):
 			f.text, f.figures, f.next = fmt.Sprintf("Not all pods in %s are ready", c.Cluster), fmt.Sprintf("%d of %d", c.Ready, c.Total), s.checkPods(c)

@@ -17,8 +17,6 @@ import (
 
 func duration(d time.Duration) string { return explain.MillisText(explain.Millis(d)) }
 
-func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
-
 // maxNamed is how many names a sentence lists.
 const maxNamed = 3
 
@@ -68,7 +66,7 @@ func (e *examination) subject(f *finding) string {
 	case f.cause == explain.CauseLinkFails:
 		return fmt.Sprintf("The link to %s fails", f.cluster)
 	case f.cause == explain.CauseLinkLossy:
-		return fmt.Sprintf("The link to %s loses packets (%s)", f.cluster, percent(e.link(f.cluster).loss))
+		return fmt.Sprintf("The link to %s loses packets (%s)", f.cluster, federation.WholePercent(e.link(f.cluster).loss))
 	case f.cause == explain.CauseLinkSlow:
 		return fmt.Sprintf("Slow on the link to %s", f.cluster)
 	case f.cause == explain.CauseGateways && f.impact != slower && e.link(f.cluster).lag == 0 && (f.cluster != e.in.Self || e.short == nil):
@@ -144,7 +142,7 @@ func (e *examination) leftText() string {
 
 func (e *examination) leftAtGatewaysText(left uint32) string {
 	return fmt.Sprintf("The gateways of %s are short of CPU: they wait for it %s of the time, and %d of %d callers left before an answer.",
-		e.in.Self, percent(e.short.Waiting), left, e.calls)
+		e.in.Self, federation.WholePercent(e.short.Waiting), left, e.calls)
 }
 
 // slownessText is for a rise in one part of the time of the tries at a cluster.
@@ -155,7 +153,7 @@ func (e *examination) slownessText(f *finding, cluster federation.ClusterName, r
 		if r.over > 0 {
 			tries = fmt.Sprintf("tries of the last %.0f s", r.over.Seconds())
 		}
-		evidence = fmt.Sprintf("%s of the %s take about %s, where the median is usually %s", percent(r.share), tries, duration(r.typical), explain.MillisText(part.UsualMS))
+		evidence = fmt.Sprintf("%s of the %s take about %s, where the median is usually %s", federation.WholePercent(r.share), tries, duration(r.typical), explain.MillisText(part.UsualMS))
 	} else if f.cause == explain.CauseGateways {
 		evidence = "calls wait there for " + evidence
 	}
@@ -187,9 +185,9 @@ func (e *examination) silenceText(f *finding, now, usual stat.Ratio) string {
 	case f.usual:
 		return fmt.Sprintf("Cause unknown: no try at %s has been answered yet, so these may be long polls, or its pods may hang.%s", f.cluster, e.leftText())
 	case f.impact == unsure:
-		return fmt.Sprintf("Cause unknown: at %s, %s, usually %s. As many others are answered as usual, so these may be long polls.", f.cluster, evidence, percent(usual.Share()))
+		return fmt.Sprintf("Cause unknown: at %s, %s, usually %s. As many others are answered as usual, so these may be long polls.", f.cluster, evidence, federation.WholePercent(usual.Share()))
 	}
-	return fmt.Sprintf("%s: %s, usually %s.%s%s", e.subject(f), evidence, percent(usual.Share()), e.leftText(), e.otherParts(f.cluster, f.cause))
+	return fmt.Sprintf("%s: %s, usually %s.%s%s", e.subject(f), evidence, federation.WholePercent(usual.Share()), e.leftText(), e.otherParts(f.cluster, f.cause))
 }
 
 func (e *examination) heartbeatText(f *finding) string {
@@ -209,7 +207,7 @@ func (e *examination) degradedText(f *finding, c *routing.Candidate, latest late
 		text += fmt.Sprintf(", last %s ago", latest.ago.Round(time.Second))
 	}
 	if c.Degraded.Moved > 0 {
-		return fmt.Sprintf("%s. %s of its calls go elsewhere.", text, percent(float64(c.Degraded.Moved)/1000))
+		return fmt.Sprintf("%s. %s of its calls go elsewhere.", text, federation.WholePercent(float64(c.Degraded.Moved)/1000))
 	}
 	return text + "."
 }
@@ -254,7 +252,7 @@ func (e *examination) wellText() string {
 	}
 	for i := range e.decision.Candidates {
 		if c := &e.decision.Candidates[i]; c.Degraded.Moved > 0 && c.Want > 0 {
-			sentences = append(sentences, fmt.Sprintf("%s of the calls for %s still go elsewhere, since it has been degraded.", percent(float64(c.Degraded.Moved)/1000), c.Cluster))
+			sentences = append(sentences, fmt.Sprintf("%s of the calls for %s still go elsewhere, since it has been degraded.", federation.WholePercent(float64(c.Degraded.Moved)/1000), c.Cluster))
 			break
 		}
 	}

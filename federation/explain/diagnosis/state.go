@@ -102,7 +102,7 @@ func (s *State) account(d explain.Diagnosis) explain.Diagnosis {
 		byKind := d.Detail == "" || d.Detail == f.detail || d.Detail == explain.DetailNotServed && f.detail == explain.DetailActiveCluster
 		if (d.Cause == explain.CauseRule || d.Cause == explain.CauseUndecided) && (byKind || unserved) || unserved && d.Cause == f.cause {
 			d.Cause, d.Detail, d.Cluster, d.Next = cmp.Or(f.cause, explain.CauseRule), f.detail, string(f.cluster), f.next
-			d.Finding = fmt.Sprintf("%s. %s of the calls failed in the last 10 s.", f.text, percent(d.Failing))
+			d.Finding = fmt.Sprintf("%s. %s of the calls failed in the last 10 s.", f.text, federation.WholePercent(d.Failing))
 			break
 		}
 	}
@@ -168,7 +168,7 @@ func (s *State) moves() (out []fact) {
 	if d.Shed > 0 {
 		out = append(out, fact{
 			detail: explain.DetailShedding, text: "The clusters lack capacity, so calls are refused",
-			figures: percent(float64(d.Shed)/1000) + " of new connections", next: "Add pods, or raise the policy's priority.",
+			figures: federation.WholePercent(float64(d.Shed)/1000) + " of new connections", next: "Add pods, or raise the policy's priority.",
 		})
 	}
 	if s.Late != nil {

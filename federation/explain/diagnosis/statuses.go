@@ -137,12 +137,12 @@ func (b *statusBaseline) neverServed(now *statusMix, i int) bool {
 // rejectionText is such as "Pods in us-east answer 100 % of the calls with 401 (42 of 42 in the last 10 s), usually 0 %."
 func (e *examination) rejectionText(i int, where string) string {
 	status, n, usual := table.StatusAt(i), min(e.all.Outcomes.Statuses[i], e.calls), e.port.statuses.usual.ratio(i)
-	text := fmt.Sprintf("Pods%s answer %s of the calls with %s", where, percent(float64(n)/float64(e.calls)), status)
+	text := fmt.Sprintf("Pods%s answer %s of the calls with %s", where, federation.WholePercent(float64(n)/float64(e.calls)), status)
 	if status == table.StatusNoRule {
-		text = fmt.Sprintf("No rule of the port's routes matches %s of the calls, so the gateways answer 404", percent(float64(n)/float64(e.calls)))
+		text = fmt.Sprintf("No rule of the port's routes matches %s of the calls, so the gateways answer 404", federation.WholePercent(float64(n)/float64(e.calls)))
 	}
 	if text += fmt.Sprintf(" (%d of %d in the last 10 s)", n, e.calls); usual.All >= minBaseline {
-		text += ", usually " + percent(usual.Share())
+		text += ", usually " + federation.WholePercent(usual.Share())
 	}
 	return text + "."
 }
