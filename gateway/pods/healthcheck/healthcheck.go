@@ -12,6 +12,7 @@ package healthcheck
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -45,6 +46,7 @@ const (
 
 var (
 	errRedirects       = errors.New("too many redirects")
+	errReplica         = errors.New("its role is still replica")
 	errNoHealthService = errors.New("the server lacks the service grpc.health.v1.Health")
 )
 
@@ -168,13 +170,25 @@ func askHTTP(ctx context.Context, dial dialer, host string, check federation.Hea
 		return plain(err, "no valid "+string(check.Protocol)+" response")
 	}
 	defer func() { _ = response.Body.Close() }()
-	if response.StatusCode < http.StatusOK || response.StatusCode >= http.StatusBadRequest {
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody)) // of a failure too, or the server would log a broken pipe
+	switch {
+	case response.StatusCode < http.StatusOK || response.StatusCode >= http.StatusBadRequest:
 		return fmt.Errorf("status %d", response.StatusCode)
-	}
-	if _, err := io.Copy(io.Discard, io.LimitReader(response.Body, maxBody)); err != nil {
+	case err != nil:
 		return plain(err, "an incomplete response")
+	case check.Primary && saysReplica(body):
+		return errReplica
 	}
 	return nil
+}
+
+// saysReplica reads the role in Patroni's answer. Its /primary answers 200 as soon as it holds the leader's lock, which is
+// before PostgreSQL takes writes.
+func saysReplica(body []byte) bool {
+	var status struct {
+		Role string `json:"role"`
+	}
+	return json.Unmarshal(body, &status) == nil && status.Role == "replica"
 }
 
 func askGRPC(ctx context.Context, dial dialer, host string, check federation.HealthCheck) error {

@@ -149,3 +149,15 @@ func TestAnEndpointThatWantsThePROXYProtocolGetsAHeader(t *testing.T) {
 	s.ProxyProtocol = true
 	expect(t, s, server.Listener.Addr(), "")
 }
+
+func TestAPrimaryCheckWaitsUntilPatronisLeaderTakesWrites(t *testing.T) {
+	t.Parallel()
+	for body, want := range map[string]string{`{"state": "running", "role": "replica"}`: "its role is still replica", `{"role": "primary"}`: "", "replica": ""} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(body)) }))
+		t.Cleanup(s.Close)
+		check := federation.HealthCheck{Protocol: federation.CheckHTTP, Path: "/primary"}
+		expect(t, served(check), s.Listener.Addr(), "")
+		check.Primary = true
+		expect(t, served(check), s.Listener.Addr(), want)
+	}
+}
