@@ -157,7 +157,7 @@ func (h *history) terminatePod() {
 }
 
 // disturb gives a pod a fault that lasts for some time, while all users and a client without cookies keep calling. If the
-// fault is over within wait, no user may have been sent to another pod of the cluster.
+// fault is over within wait, no user may have been sent to another pod.
 func (h *history) disturb(fault podFault, lasts, wait time.Duration) {
 	h.visitAll(h.chosen)
 	p := h.mailPod()
@@ -170,7 +170,7 @@ func (h *history) disturb(fault podFault, lasts, wait time.Duration) {
 		callers.Go(func() {
 			for own := u.pods[placeOfUser{"mail", h.chosen}]; ctx.Err() == nil; linger(ctx, 50*time.Millisecond) {
 				a := h.site.get(h.t, u.siteUser, "mail", []string{"page", "page", "socket"}[i%3])
-				if own != nil && a.loginPod != own && a.cluster == h.chosen && a.header.Get("Repeated") == "" {
+				if own != nil && a.loginPod != own && (a.cluster == h.chosen || !h.site.mayStall) && a.header.Get("Repeated") == "" {
 					detours.Add(1)
 				}
 			}

@@ -1,7 +1,9 @@
 package picker
 
 import (
+	"cmp"
 	"context"
+	"os"
 	"slices"
 	"time"
 
@@ -42,7 +44,9 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 		return endpoint.DialInOrder(ctx, []string{p.Pod.Address}, wait)
 	}
 	over, ended, sticky, s := wait.Over, false, p.affinity && r.Client.IsValid(), p.service
+	var first error // of the dial to the picked pod
 	wait.Over = func(err error) bool {
+		first = cmp.Or(first, err)
 		p.dialFailed(err)
 		ended = over(err)
 		return ended
@@ -88,11 +92,7 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 	}
 	if c.Remote() != p.Pod.at {
 		s.mu.Lock()
-		p.call.End(time.Since(epoch), degraded.Refused)
-		if p.Pod.load--; p.Pod.failures != nil {
-			p.Pod.failures.general = true // no user makes a pod refuse connections
-			p.Pod.failures.fail(time.Since(epoch), false)
-		}
+		p.leaveUnreached(first, time.Since(epoch))
 		p.Pod = s.find(c.Remote())
 		p.begin(time.Since(epoch))
 		s.mu.Unlock()
@@ -101,4 +101,19 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 		p.expect(c, 0) // a server that speaks first may have done so already
 	}
 	return c, nil
+}
+
+// leaveUnreached ends the call at a pod whose dial has failed with err. A timeout ejects no pod that has sessions: the probes
+// decide whether it is more than a pause. The caller holds the lock.
+func (p *Pick) leaveUnreached(err error, now time.Duration) {
+	f, outcome := p.Pod.failures, degraded.Refused
+	if f != nil {
+		if f.fail(now, false); os.IsTimeout(err) {
+			outcome = degraded.Declined
+		} else {
+			f.general = true // no user makes a pod refuse connections
+		}
+	}
+	p.call.End(now, outcome)
+	p.Pod.load--
 }

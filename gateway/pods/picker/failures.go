@@ -30,7 +30,7 @@ type failures struct {
 	since, until time.Duration
 	// errors says that the latest failure was an error, and not a connection or an answer that did not come.
 	errors bool
-	// stalls counts the runs of failed calls between served ones, back to the last quiet outageGap.
+	// stalls counts the runs of abandoned calls between served ones, back to the last quiet outageGap.
 	stalls int
 }
 
@@ -63,9 +63,6 @@ type failure struct {
 }
 
 func (f *failures) add(now time.Duration, session uint64) {
-	if f.run == 0 {
-		f.stalls++
-	}
 	f.latest = append(slices.Delete(f.latest, 0, max(0, len(f.latest)+1-maxFailures)), failure{now, session})
 	f.run++
 }
@@ -131,6 +128,9 @@ func (p *Pick) noteOutcome(now time.Duration, o degraded.Outcome) {
 	case o == degraded.Failed, o == degraded.Abandoned, o == degraded.Dropped, o == degraded.Throttled:
 		p.failed, p.served = true, false
 		f.fail(now, o != degraded.Abandoned)
+		if o == degraded.Abandoned && f.run == 0 {
+			f.stalls++
+		}
 		f.add(now, p.session)
 	case o != degraded.Void && o != degraded.Canceled && o != degraded.Declined: // an answer
 		f.since, f.until = 0, 0
