@@ -222,11 +222,10 @@ func TestALoginSurvivesInABrowserBehindACache(t *testing.T) {
 		b.stays("a cross-site POST", "cart", pod)
 	}
 
-	b.open("portal")
-	b.run("leaving = true; const frame = document.createElement('iframe'); frame.src = %s; document.body.append(frame)", b.url("framed", "/control/page"))
-	b.stays("a frame", "cart", b.logIn("cart"))
-
-	s.changeRoutes(t, func(r *table.Route) { r.HTTP.Session = federation.HTTPSession{Cookie: "route", SameSite: "Strict"} })
+	setSession := func(session federation.HTTPSession) {
+		s.changeRoutes(t, func(r *table.Route) { r.HTTP.Session = session })
+	}
+	setSession(federation.HTTPSession{Cookie: "route", SameSite: "Strict"})
 	arrive := func(method, page string) {
 		b.open("identity-provider")
 		b.run(`leaving = true; const form = document.createElement('form'); form.method = '%s'; form.action = %s; document.body.append(form); form.submit()`,
@@ -242,4 +241,10 @@ func TestALoginSurvivesInABrowserBehindACache(t *testing.T) {
 		arrive("POST", "redirect")
 		b.stays("Strict, and a cross-site POST", "cart", pod)
 	}
+
+	// A frame comes last, because it may not lead the browser to another page.
+	setSession(s.session)
+	b.open("portal")
+	b.run("leaving = true; const frame = document.createElement('iframe'); frame.src = %s; document.body.append(frame)", b.url("framed", "/control/page"))
+	b.stays("a frame", "cart", b.logIn("cart"))
 }
