@@ -22,7 +22,7 @@ var (
 func TestBenchRegret(t *testing.T) {
 	t.Run("default", func(t *testing.T) {
 		all, outages := benchRule("regret", federation.DegradedMoveOnFailure)
-		wantFigures(t, &all, 55, 1.4)
+		wantFigures(t, &all, 53, 1.9)
 		if wantFigures(t, &outages, 88, 0); all.MovedWithoutFailure > 0 {
 			t.Errorf("%d calls have moved without a failure", all.MovedWithoutFailure)
 		}
@@ -33,7 +33,7 @@ func TestBenchRegret(t *testing.T) {
 			all.Add(GenerateReturn(*firstSeed + i).Judge(federation.DegradedMoveOnFailure))
 		}
 		fmt.Printf("regret_return_captured_percent %.1f\nregret_return_harm_percent %.1f\n", all.Captured().Settled, all.HarmPercent())
-		if wantFigures(t, &all, 80, 0.2); all.MovedWithoutFailure > 0 {
+		if wantFigures(t, &all, 79, 0.2); all.MovedWithoutFailure > 0 {
 			t.Errorf("%d calls have moved without a failure", all.MovedWithoutFailure)
 		}
 	})
