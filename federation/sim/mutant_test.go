@@ -126,7 +126,7 @@ var mutants = []mutant{
 		{"../decide/routing/decision.go", "Share: c.Share, LastResort: c.LastResort,", "Share: c.Share,"},
 	}},
 	{"a denied region is a last resort", "residency holds", false, []edit{
-		{"../decide/routing/check.go", "			c.Forbidden, c.ForbiddenBy = rule, r.Policy\n			return finding{Out,", "			_ = rule\n			return finding{LastResort,"},
+		{"../decide/routing/check.go", "			c.Forbidden, c.ForbiddenBy = rule, w.residencies[i].Policy\n			return finding{Out,", "			_ = rule\n			return finding{LastResort,"},
 	}},
 	{"a held cluster is left by the ramp", heldGetsNothing, false, []edit{
 		{"../decide/routing/ramp.go", "case !c.In, c.Held && c.Demotion > m.rung:", "case !c.In:"},

@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -41,16 +42,16 @@ type finding struct {
 	Reason
 }
 
-// checks are the rules by their Check. Each looks at one thing and writes down in the
+// findings are those of one candidate, by Check.
+type findings [Checks]finding
+
+// sharedChecks are those on which all clusters agree, whichever of them calls. Each looks at one thing and writes down in the
 // candidate what it saw.
-var checks = [Checks]func(*weighing, *Candidate, *exporter) finding{
+var sharedChecks = [Checks]func(*weighing, *Candidate, *exporter) finding{
 	CheckMember:    (*weighing).member,
 	CheckResidency: (*weighing).residency,
 	CheckHealth:    (*weighing).health,
-	CheckAge:       (*weighing).age,
-	CheckPath:      (*weighing).path,
 	CheckDrain:     (*weighing).drain,
-	CheckLatency:   (*weighing).latency,
 }
 
 // exporter is a cluster that exports the port, with what is known of it.
@@ -65,48 +66,89 @@ type exporter struct {
 	silence time.Duration
 }
 
-// judge puts one exporter through all checks. The first that takes it out gives the
-// reason; else the first that puts it last; else the last that had something to say.
+// assess makes the shared checks.
+func (w *weighing) assess(x *exporter) (c Candidate, found findings) {
+	c = Candidate{Cluster: x.export.Cluster, Order: x.export.Order, Region: x.site.region, Weight: 1}
+	for i, check := range sharedChecks {
+		if check != nil {
+			found[i] = check(w, &c, x)
+		}
+	}
+	return c, found
+}
+
+// judge adds to an exporter's assessment what holds for our own cluster as its caller.
 func (w *weighing) judge(x *exporter) Candidate {
-	c := Candidate{Cluster: x.export.Cluster, Order: x.export.Order, Region: x.site.region, Weight: 1, In: true, Reason: ReasonHealthy}
+	c, found := w.assess(x)
+	found[CheckMember] = w.access(x, found[CheckMember])
+	found[CheckResidency] = cmp.Or(w.callerResidency(&c), found[CheckResidency])
+	found[CheckAge] = w.age(x)
+	found[CheckPath] = w.path(&c, x)
+	found[CheckLatency] = w.latency(&c, x)
+	c.conclude(&found)
+	return c
+}
+
+// conclude takes the reason from the first finding that takes the candidate out; else from the first that puts it last;
+// else from the last that had something to say.
+func (c *Candidate) conclude(found *findings) {
 	worst := Passed
-	for i, check := range checks {
-		f := check(w, &c, x)
+	c.Reason = ReasonHealthy
+	for i, f := range found {
 		c.Trace[i] = f.Outcome
 		if f.Outcome > worst || f.Outcome == Passed && worst == Passed && f.Reason != "" {
 			worst, c.Reason = f.Outcome, f.Reason
 		}
 	}
 	c.In, c.LastResort = worst != Out, worst == LastResort
-	return c
 }
 
 func (w *weighing) member(_ *Candidate, x *exporter) finding {
 	switch {
 	case !x.member:
 		return finding{Out, ReasonNotMember}
-	case !x.export.Audience.Admits(w.in.Self):
-		return finding{Out, ReasonAccessDenied}
-	case x.export.Headless:
+	case x.export.Headless != w.headless:
 		return finding{Out, ReasonHeadless}
 	case x.export.IsStandby() && !w.fence.On:
 		return finding{Out, ReasonAwaitingPolicy}
-	case w.rules.Excludes(x.export.Cluster, x.site.region):
-		return finding{Out, ReasonUnlisted}
 	}
 	return finding{}
 }
 
-// residency fails closed: who is not attested to be where the service may be is out, and
-// so is everybody where our own cluster may not call it. So are all but the active cluster.
+// access adds the exporter's access rules, and our own cluster's order, to the finding of member.
+func (w *weighing) access(x *exporter, member finding) finding {
+	switch {
+	case x.member && !x.export.Audience.Admits(w.in.Self):
+		return finding{Out, ReasonAccessDenied}
+	case member.Outcome == Passed && w.rules.Excludes(x.export.Cluster, x.site.region):
+		return finding{Out, ReasonUnlisted}
+	}
+	return member
+}
+
+// residency fails closed: a cluster that is not attested to be where the service may be is out. So are all but the active cluster.
 func (w *weighing) residency(c *Candidate, x *exporter) finding {
 	for i := range w.residencies {
-		r := &w.residencies[i]
-		rule, ok := r.Permits(x.site.location, x.site.attested)
-		if ok {
-			rule, ok = r.Permits(w.ground.caller, w.ground.attested)
-			c.ForbidsCaller = !ok
+		if rule, ok := w.residencies[i].Permits(x.site.location, x.site.attested); !ok {
+			c.Forbidden, c.ForbiddenBy = rule, w.residencies[i].Policy
+			return finding{Out, ReasonForbidden}
 		}
+	}
+	if w.fence.On && c.Cluster != w.fence.Active {
+		return finding{Out, ReasonNotActive}
+	}
+	return finding{}
+}
+
+// callerResidency takes every exporter out if our own cluster may not call the service. The first residency that objects is named.
+func (w *weighing) callerResidency(c *Candidate) finding {
+	for i := range w.residencies {
+		r := &w.residencies[i]
+		if c.Forbidden != "" && c.ForbiddenBy == r.Policy {
+			break
+		}
+		rule, ok := r.Permits(w.ground.caller, w.ground.attested)
+		c.ForbidsCaller = !ok
 		if ok && r.MaxPolicyAge > 0 {
 			rule, ok = "maxPolicyAge", w.in.PolicyAge <= r.MaxPolicyAge
 			w.agesUntil(w.in.PolicyAge, r.MaxPolicyAge)
@@ -115,9 +157,6 @@ func (w *weighing) residency(c *Candidate, x *exporter) finding {
 			c.Forbidden, c.ForbiddenBy = rule, r.Policy
 			return finding{Out, ReasonForbidden}
 		}
-	}
-	if w.fence.On && c.Cluster != w.fence.Active {
-		return finding{Out, ReasonNotActive}
 	}
 	return finding{}
 }
@@ -142,7 +181,7 @@ func (w *weighing) health(c *Candidate, x *exporter) finding {
 	return finding{}
 }
 
-func (w *weighing) age(_ *Candidate, x *exporter) finding {
+func (w *weighing) age(x *exporter) finding {
 	if w.rules.MaxRecordAge == 0 || x.site.near == ownCluster {
 		return finding{}
 	}
@@ -183,7 +222,7 @@ func (w *weighing) path(c *Candidate, x *exporter) finding {
 func (w *weighing) drain(c *Candidate, x *exporter) finding {
 	c.Held = slices.ContainsFunc(w.holds, func(h federation.Hold) bool { return h.Cluster == c.Cluster })
 	for _, d := range w.in.Drains {
-		if x.member && d.Covers(w.in.Members[c.Cluster], w.port.Service) {
+		if x.member && !w.headless && d.Covers(w.in.Members[c.Cluster], w.port.Service) {
 			c.Drain = d.ID
 			return c.demote(RankDrained, ReasonDrained)
 		}
@@ -233,7 +272,10 @@ func ChecksBetter(failing, than federation.Measure) bool {
 // degrade compares the results of the exports' health checks. A cluster whose endpoints mostly fail counts as
 // ready only in proportion to the best cluster, so its traffic spills, and returns, as for pods that are not
 // ready. It is a last resort if none of them passes.
-func (w *weighing) degrade(cs []Candidate, was, next *course) {
+//
+// It returns since when each cluster has done worse, and was is its last result. atOnce skips confirmAfter: a new leader
+// that waited would send traffic back to a cluster that its predecessor has left.
+func (w *weighing) degrade(cs []Candidate, was []wait, atOnce bool) (worse []wait) {
 	w.discounts = w.discounts[:0]
 	for i := range cs {
 		c := &cs[i]
@@ -249,10 +291,19 @@ func (w *weighing) degrade(cs []Candidate, was, next *course) {
 			continue
 		}
 		c.Degraded.Other, c.Degraded.There = best.Cluster, best.Failing.PerMille
-		if w.confirmed(c.Cluster, was, next) && w.rules.Degraded != federation.DegradedReport {
+		since := sinceOf(was, c.Cluster, w.now)
+		if atOnce {
+			since = w.now - confirmAfter
+		}
+		worse = append(worse, wait{c.Cluster, since})
+		switch {
+		case w.now < since+confirmAfter:
+			w.wake(since + confirmAfter)
+		case w.rules.Degraded != federation.DegradedReport:
 			w.demote(c)
 		}
 	}
+	return worse
 }
 
 // bestChecked is the first of the clusters that may take traffic and have the fewest failing endpoints; nil
@@ -266,24 +317,6 @@ func (w *weighing) bestChecked(cs []Candidate, ill *Candidate) (best *Candidate)
 		}
 	}
 	return best
-}
-
-// confirmed says whether another cluster has done better for confirmAfter. A new leader does not wait: it would
-// send traffic back to a cluster that its predecessor has left.
-func (w *weighing) confirmed(name federation.ClusterName, was, next *course) bool {
-	since := w.now
-	if at := slices.IndexFunc(was.worse, func(x wait) bool { return x.cluster == name }); at >= 0 {
-		since = was.worse[at].since
-	}
-	if len(was.parts) == 0 || was.adopted || w.now-was.born < confirmAfter {
-		since = w.now - confirmAfter
-	}
-	next.worse = append(next.worse, wait{name, since})
-	if w.now < since+confirmAfter {
-		w.wake(since + confirmAfter)
-		return false
-	}
-	return true
 }
 
 func (w *weighing) demote(c *Candidate) {

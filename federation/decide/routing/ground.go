@@ -1,6 +1,7 @@
 package routing
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -83,29 +84,21 @@ type place struct {
 	apart  closeness
 	listed uint32 // position in the policy's order; regions that it does not list come last
 	near   near
-	rank   uint32
+	// distance is the region's rank by round trip.
+	distance uint32
 	// weighted is the position among the cluster weights, from 1: each such cluster is a tier.
 	weighted int
 }
 
-func (p place) before(o place) bool {
-	switch {
-	case p.apart != o.apart:
-		return p.apart < o.apart
-	case p.listed != o.listed:
-		return p.listed < o.listed
-	case p.near != o.near:
-		return p.near < o.near
-	case p.rank != o.rank:
-		return p.rank < o.rank
-	}
-	return p.weighted < o.weighted
+// compare is the one order of places, for our own cluster's calls and for those of a follower's exporter.
+func (p place) compare(o place) int {
+	return cmp.Or(cmp.Compare(p.apart, o.apart), cmp.Compare(p.listed, o.listed), cmp.Compare(p.near, o.near), cmp.Compare(p.distance, o.distance), cmp.Compare(p.weighted, o.weighted))
 }
 
 // placed puts a site into the order that rules ask for. Weighted regions are all listed
 // first: what one of them cannot take goes to the nearest other one.
 func placed(cluster federation.ClusterName, s site, rules *federation.Rules) place {
-	p := place{near: s.near, rank: s.rank}
+	p := place{near: s.near, distance: s.rank}
 	switch {
 	case len(rules.Weights) > 0:
 		if weightOf(rules.Weights, s.region) == 0 {

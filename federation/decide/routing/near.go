@@ -36,7 +36,7 @@ func (n nearMap) update(in *Inputs, g *ground, news News, now time.Duration) (ne
 	for _, port := range news.Ports {
 		stale[port.Service] = true
 	}
-	renewed := map[federation.ServiceName]bool{}
+	renewed, w := map[federation.ServiceName]bool{}, &weighing{in: in, ground: g, now: now}
 	for _, group := range next.groups {
 		outdated := func(service federation.ServiceName) bool {
 			f := n.services[service]
@@ -51,7 +51,7 @@ func (n nearMap) update(in *Inputs, g *ground, news News, now time.Duration) (ne
 		if federation.SameMap(next.services, n.services) {
 			next.services = maps.Clone(n.services)
 		}
-		next.locate(group, n, in, g, now)
+		next.locate(group, n, w)
 		for _, service := range group.members {
 			was, is := n.services[service], next.services[service]
 			if renewed[service] = was == nil || !was.ruling.same(is.ruling) || !slices.Equal(was.exporters, is.exporters); renewed[service] {
@@ -64,13 +64,13 @@ func (n nearMap) update(in *Inputs, g *ground, news News, now time.Duration) (ne
 
 // locate makes the placements of a group's members. The members are near or apart together, judged by where each of them
 // would go on its own, so that none of them waits for another.
-func (n nearMap) locate(group *nearGroup, was nearMap, in *Inputs, g *ground, now time.Duration) {
-	needs := group.needs
+func (n nearMap) locate(group *nearGroup, was nearMap, w *weighing) {
+	needs, now := group.needs, w.now
 	if len(group.members) > 1 {
 		needs = slices.Concat(group.members, needs)
 	}
 	for _, service := range group.members {
-		f := newPlacement(service, group, was.services[service], in, g, now)
+		f := w.place(service, group, was.services[service])
 		if n.services[service] = f; len(group.members) > 1 {
 			f.sortChoices()
 		}
@@ -84,7 +84,7 @@ func (n nearMap) locate(group *nearGroup, was nearMap, in *Inputs, g *ground, no
 			for i := range n.services[service].exporters {
 				o := &n.services[service].exporters[i]
 				if _, known := localities[o.cluster]; !known {
-					localities[o.cluster] = localityOf(o.cluster, g.sites[o.cluster], dependencies, now)
+					localities[o.cluster] = localityOf(o.cluster, w.ground.sites[o.cluster], dependencies, now)
 				}
 			}
 		}

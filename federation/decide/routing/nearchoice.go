@@ -24,6 +24,9 @@ type placement struct {
 	choices []choices
 	// nonLocals are the exporters that are not together with the service's own dependencies.
 	nonLocals []nonLocal
+	// born is when the service was first placed, and worse is the last result of weighing.degrade.
+	born  time.Duration
+	worse []wait
 	// due is when time alone may change it; 0 is never.
 	due time.Duration
 }
@@ -42,19 +45,19 @@ type placedExporter struct {
 	audience *federation.Audience
 	// barred says that a residency or a fence forbids it.
 	barred bool
-	rank   Rank
-	// thin says that fewer of its pods are ready than spill.floor asks.
-	thin bool
+	fitness
 	// failing says that all its pods fail the health check, whether or not its rank shows that.
 	failing bool
 	// why names its worst drawback.
 	why Reason
 	// ramp is how long calls take to leave it, and returnRamp how long to come back.
 	ramp, returnRamp time.Duration
-	// ill is since when all its pods fail a health check that pods elsewhere pass; 0 is that they do not.
-	ill time.Duration
+	// recovery.returned and ends bound the last ramp back to it; both are 0 if there is none since it was last left.
 	recovery
-	locality locality
+	ends time.Duration
+	// dwelling and ramping say that those two times lie in the future.
+	dwelling, ramping bool
+	locality          locality
 	// eased says that an edit of the service's own policy has put it apart, so that calls leave it in steps whatever the locality was.
 	eased bool
 }
@@ -72,14 +75,15 @@ func areaOf(cluster federation.ClusterName, s site) area {
 	return area{region: s.region}
 }
 
-// recovery retraces the dwell time and the ramp with which callers return to a recovered exporter. Our own course cannot tell
-// them: our calls may never have gone there.
-type recovery struct {
-	// begins and ends bound the last ramp; both are 0 if there is none since the exporter was last left.
-	begins, ends time.Duration
-	doubled      uint8
-	// dwelling and ramping say that begins and ends lie in the future.
-	dwelling, ramping bool
+// fitness is what an exporter's assessment means for its calls. Smaller is better.
+type fitness struct {
+	rank Rank
+	// thin says that fewer of its pods are ready than spill.floor asks.
+	thin bool
+}
+
+func (f fitness) compare(o fitness) int {
+	return cmp.Or(cmp.Compare(f.rank, o.rank), compareBools(f.thin, o.thin))
 }
 
 func (f *placement) madeFrom(in *Inputs, book *rulebook, group *nearGroup) bool {
@@ -99,29 +103,56 @@ func (f *placement) placedExporter(cluster federation.ClusterName) *placedExport
 	return nil
 }
 
-// newPlacement has neither localities nor choices yet. was is nil for a service that is new here, whose exporters count as settled.
-func newPlacement(service federation.ServiceName, group *nearGroup, was *placement, in *Inputs, g *ground, now time.Duration) *placement {
-	exports := in.Exports[service]
-	f := &placement{service: service, group: group, ruling: g.book.rule(service, exports), exports: exports, holds: in.Holds[service]}
-	headless := federation.HeadlessService(exports)
-	if !headless && f.ruling.Active == nil { // otherwise no order or hold applies
-		f.rules = f.ruling.Rules()
+// place makes a service's placement, without localities or choices. It assesses the exporters as weigh does, on their worst ports.
+// was is nil for a service that is new here.
+func (w *weighing) place(service federation.ServiceName, group *nearGroup, was *placement) *placement {
+	exports := w.in.Exports[service]
+	f := &placement{service: service, group: group, ruling: w.ground.book.rule(service, exports), exports: exports, holds: w.in.Holds[service], born: w.now}
+	w.begin(federation.ServicePort{Service: service}, f.ruling)
+	if w.headless = federation.HeadlessService(exports); w.headless { // no order or hold applies
+		w.rules, w.holds = federation.Rules{}, nil
+		fill(&w.rules)
 	}
-	fill(&f.rules)
-	f.exporters = make([]placedExporter, 0, len(exports))
-	pods := podsOf(exports, in)
-	for i := range exports {
-		e := &exports[i]
-		if s, member := g.sites[e.Cluster]; member && e.Headless == headless && !pods[i].Withdrawn {
-			f.exporters = append(f.exporters, f.newPlacedExporter(e, s, &pods[i], in))
-		}
+	if w.fence.On { // a paused promotion has named its cluster already
+		w.fence.Active = f.ruling.Active.Active.Cluster
+	}
+	if !f.ruling.MovesDegraded() {
+		w.rules.Degraded = federation.DegradedReport
+	}
+	if was != nil {
+		f.born, f.worse = was.born, was.worse
+	}
+	cs := w.assessAll(exports)
+	f.worse = w.degrade(cs, f.worse, w.now-f.born < confirmAfter)
+	f.rules, f.due, f.exporters = w.rules, w.due, make([]placedExporter, len(cs))
+	for i := range cs {
+		f.exporters[i] = w.placedExporter(&cs[i], &w.exporters[i])
 	}
 	slices.SortFunc(f.exporters, func(a, b placedExporter) int { return cmp.Compare(a.cluster, b.cluster) })
-	f.judgeChecks(pods, was, now)
-	for i := 0; was != nil && i < len(f.exporters); i++ {
-		f.retrace(&f.exporters[i], cmp.Or(was.placedExporter(f.exporters[i].cluster), &placedExporter{rank: RankOut}), now)
+	for i := 0; !isSettling(f.born, w.now, f.rules.Spill.Dwell) && i < len(f.exporters); i++ {
+		f.timeRecovery(&f.exporters[i], cmp.Or(was.placedExporter(f.exporters[i].cluster), &placedExporter{rank: RankOut}), w.now)
 	}
 	return f
+}
+
+// assessAll returns a candidate for each of w.exporters, which it sets. Of our verdicts it takes only a lost cluster,
+// which all callers see alike.
+func (w *weighing) assessAll(exports []federation.Export) []Candidate {
+	w.exporters, w.outs = w.exporters[:0], w.outs[:0]
+	for i, pods := range podsOf(exports, w.in) {
+		x := exporter{export: &exports[i], record: federation.HeldRecord{HealthRecord: pods}, known: true}
+		x.site, x.member = w.ground.sites[pods.Cluster]
+		if !x.member || x.export.Headless != w.headless || pods.Withdrawn {
+			continue
+		}
+		c, found := w.assess(&x)
+		if lost := x.site.kind == federation.ClusterDown || x.site.kind == federation.GatewayDown; lost && len(w.in.Relays[c.Cluster]) == 0 {
+			found[CheckPath] = c.demote(RankCutOff, ReasonPathDead)
+		}
+		c.conclude(&found)
+		w.exporters, w.outs = append(w.exporters, x), append(w.outs, c)
+	}
+	return w.outs
 }
 
 // podsOf returns the record of each export's worst port. A port that is ready nowhere counts only if all are like it.
@@ -150,37 +181,32 @@ func podsOf(exports []federation.Export, in *Inputs) []federation.HealthRecord {
 	return out
 }
 
-func (f *placement) newPlacedExporter(e *federation.Export, s site, pods *federation.HealthRecord, in *Inputs) placedExporter {
-	o := placedExporter{cluster: e.Cluster, area: areaOf(e.Cluster, s), audience: e.Audience, ramp: f.rules.Spill.Ramp, failing: pods.Failing.PerMille == whole}
-	if f.rules.Mode == federation.ModeAutomatic && uint64(pods.Ready)*whole < uint64(pods.Total)*uint64(f.rules.Spill.Floor) {
-		o.thin, o.why = true, reasonBelowFloor
+func (w *weighing) placedExporter(c *Candidate, x *exporter) placedExporter {
+	o := placedExporter{
+		cluster: c.Cluster, area: areaOf(c.Cluster, x.site), audience: x.export.Audience, ramp: w.rules.Spill.Ramp,
+		barred: c.Trace[CheckMember] == Out || c.Trace[CheckResidency] == Out, failing: c.Failing.PerMille == whole,
+		rank: c.Demotion, thin: w.rules.Mode == federation.ModeAutomatic && below(c, w.rules.Spill.Floor),
 	}
-	for i := 0; !e.Headless && i < len(in.Drains); i++ {
-		if d := &in.Drains[i]; d.Covers(in.Members[e.Cluster], f.service) {
-			if o.rank == 0 {
-				o.ramp = 0
-			}
-			o.rank, o.why, o.ramp, o.returnRamp = RankDrained, ReasonDrained, shortest(o.ramp, cmp.Or(d.Ramp, f.rules.Spill.Ramp)), shortest(o.returnRamp, d.ReturnRamp)
-		}
+	if c.Trace[CheckHealth] == Out {
+		o.rank = RankOut
 	}
-	if f.rules.HoldAfter > 0 && in.Holds.Has(f.service, e.Cluster) {
-		o.rank, o.why = RankDrained, ReasonHeld
-	}
-	switch rank := RankPods(e.Cluster, *pods, in.Drains) &^ RankFailing; {
-	case (s.kind == federation.ClusterDown || s.kind == federation.GatewayDown) && len(in.Relays[e.Cluster]) == 0 && rank < RankOut:
-		o.rank, o.why = o.rank|RankCutOff, ReasonPathDead // its last record says nothing of its pods
-	case rank == RankOut:
-		o.rank, o.why = RankOut, ReasonNoReadyEndpoints
-	case rank > 0:
-		o.rank, o.why = o.rank|rank, ReasonDrained
+	if c.Drain != (federation.PolicyID{}) {
+		p := w.paceOfDrains(c.Cluster)
+		o.ramp, o.returnRamp = p.ramp, p.returnRamp
 	}
 	switch {
-	case !f.permits(s):
-		o.barred, o.why = true, ReasonForbidden
-	case f.ruling.Active != nil && f.ruling.Active.Active.Cluster != e.Cluster: // a paused promotion has named its cluster already
-		o.barred, o.why = true, ReasonNotActive
-	case f.ruling.Active == nil && e.IsStandby():
-		o.barred, o.why = true, ReasonAwaitingPolicy
+	case !c.In:
+		o.why = c.Reason
+	case o.rank&RankCutOff != 0:
+		o.why = ReasonPathDead
+	case o.rank&RankFailing != 0:
+		o.why = ReasonDegraded
+	case c.Held:
+		o.why = ReasonHeld
+	case o.rank&RankDrained != 0:
+		o.why = ReasonDrained
+	case o.thin:
+		o.why = reasonBelowFloor
 	}
 	return o
 }
@@ -189,53 +215,25 @@ func (f *placement) permits(s site) bool {
 	return !slices.ContainsFunc(f.ruling.Residencies, func(r table.BoundResidency) bool { _, ok := r.Permits(s.location, s.attested); return !ok })
 }
 
-// judgeChecks demotes the exporters whose pods all fail the health check, when the service's own routing does.
-func (f *placement) judgeChecks(pods []federation.HealthRecord, was *placement, now time.Duration) {
-	passes := func(r federation.HealthRecord) bool {
-		o := f.placedExporter(r.Cluster)
-		return r.Failing.Known && r.Failing.PerMille < whole && o != nil && !o.barred && o.rank.Works()
-	}
-	if !f.ruling.MovesDegraded() || !slices.ContainsFunc(pods, func(r federation.HealthRecord) bool { return r.Failing.PerMille == whole }) || !slices.ContainsFunc(pods, passes) {
-		return
-	}
-	for i := range pods {
-		o := f.placedExporter(pods[i].Cluster)
-		if o == nil || !o.rank.Works() || pods[i].Failing.PerMille < whole {
-			continue
-		}
-		switch o.ill = max(now, 1); {
-		case was == nil:
-			o.ill = -confirmAfter
-		case was.placedExporter(o.cluster) == nil || !was.placedExporter(o.cluster).rank.Works() && was.placedExporter(o.cluster).ill == 0:
-			o.ill = -confirmAfter // it has not worked before either
-		default:
-			o.ill = cmp.Or(was.placedExporter(o.cluster).ill, o.ill)
-		}
-		if f.wake(o.ill+confirmAfter, now); now >= o.ill+confirmAfter {
-			o.rank, o.why = o.rank|RankFailing, ReasonDegraded
-		}
-	}
-}
-
-// retrace times an exporter's recovery as motion.step and motion.trust do.
-func (f *placement) retrace(o, was *placedExporter, now time.Duration) {
-	o.recovery = was.recovery
-	dwell := f.rules.Spill.Dwell << o.doubled
-	switch change := cmp.Or(cmp.Compare(o.rank, was.rank), compareBools(o.thin, was.thin)); {
-	case change < 0 && (was.why == ReasonDrained || was.why == ReasonHeld): // a person's word has nothing to prove
-		o.recovery = recovery{begins: now, ends: now + cmp.Or(was.returnRamp, f.rules.Spill.Ramp)}
+// timeRecovery works out when callers will have returned to an exporter.
+func (f *placement) timeRecovery(o, was *placedExporter, now time.Duration) {
+	o.recovery, o.ends = was.recovery, was.ends
+	dwell, ramp := f.rules.Spill.Dwell, f.rules.Spill.Ramp
+	switch change := o.compare(was.fitness); {
 	case change < 0:
-		o.begins, o.ends = now+dwell, now+dwell+f.rules.Spill.Ramp
-	case change > 0:
-		if o.ends > 0 && now >= o.begins+calm*dwell {
-			o.doubled = 0
-		} else if o.ends > 0 && now >= o.begins {
-			o.doubled = min(o.doubled+1, maxDoubled)
+		o.since = now
+		if was.why == ReasonDrained || was.why == ReasonHeld { // a person has ended it, so nothing is left to prove
+			o.skipDwell(now, dwell)
+			ramp = cmp.Or(was.returnRamp, ramp)
 		}
-		o.begins, o.ends = 0, 0
+		o.returned = o.begins(dwell)
+		o.ends = o.returned + ramp
+	case change > 0:
+		o.judge(now, dwell, true)
+		o.returned, o.ends = 0, 0
 	}
-	o.dwelling, o.ramping = now < o.begins, now < o.ends
-	f.wake(o.begins, now)
+	o.dwelling, o.ramping = now < o.returned, now < o.ends
+	f.wake(o.returned, now)
 	f.wake(o.ends, now)
 }
 
@@ -285,18 +283,25 @@ type choices struct {
 // choice is an exporter with its position in the callers' order. Among equal choices a caller takes one of its own region.
 type choice struct {
 	*placedExporter
-	listed uint32
-	// closeness is that of the exporter's locality. One that fails is no closer than the closest that works, as in weighing.follow.
-	closeness closeness
+	// place.apart is the closeness of the exporter's locality. One that fails is no closer than the closest that works, as in weighing.follow.
+	place
 }
 
 // compareForGood leaves out what passes with time.
 func (c choice) compareForGood(o choice) int {
-	return cmp.Or(cmp.Compare(c.rank, o.rank), compareBools(c.thin, o.thin), compareBools(c.closeness == apart && c.locality.back == 0, o.closeness == apart && o.locality.back == 0), cmp.Compare(c.listed, o.listed))
+	return cmp.Or(c.fitness.compare(o.fitness), c.lasting().compare(o.lasting()))
+}
+
+// lasting is the place that the choice will have once its dependencies have returned.
+func (c choice) lasting() place {
+	if c.apart != apart || c.locality.back > 0 {
+		c.apart = together
+	}
+	return c.place
 }
 
 func (c choice) compare(o choice) int {
-	return cmp.Or(cmp.Compare(c.rank, o.rank), compareBools(c.thin, o.thin), compareBools(c.dwelling, o.dwelling), cmp.Compare(c.closeness, o.closeness), cmp.Compare(c.listed, o.listed))
+	return cmp.Or(c.fitness.compare(o.fitness), compareBools(c.dwelling, o.dwelling), c.place.compare(o.place))
 }
 
 func (f *placement) sortChoices() {
@@ -307,7 +312,9 @@ func (f *placement) sortChoices() {
 		rules.Resolve(entry)
 		for i := range f.exporters {
 			if o := &f.exporters[i]; !o.barred && !rules.Excludes(o.cluster, o.area.region) {
-				c.all = append(c.all, choice{o, placed(o.cluster, site{region: o.area.region}, &rules).listed, o.locality.closeness})
+				p := placed(o.cluster, site{region: o.area.region}, &rules)
+				p.apart, p.weighted = o.locality.closeness, 0 // all clusters with a weight are first choices
+				c.all = append(c.all, choice{o, p})
 			}
 		}
 		levelFailing(c.all)
@@ -328,13 +335,13 @@ func levelFailing(all []choice) {
 	}
 	closest := map[Rank]closeness{}
 	for _, c := range all {
-		if was, known := closest[c.rank]; !c.failing && (!known || c.closeness < was) {
-			closest[c.rank] = c.closeness
+		if was, known := closest[c.rank]; !c.failing && (!known || c.apart < was) {
+			closest[c.rank] = c.apart
 		}
 	}
 	for i := range all {
 		if c := &all[i]; c.failing {
-			c.closeness = max(c.closeness, closest[c.rank])
+			c.apart = max(c.apart, closest[c.rank])
 		}
 	}
 }
@@ -379,7 +386,7 @@ func (f *placement) localityOf(caller federation.ClusterName, s site, now time.D
 		t.cause.Why, t.back = reasonReturning, f.back(own.placedExporter)
 	case own.rank > first.rank || own.thin && !first.thin:
 		t.cause.Why, t.abrupt, t.ramp = own.why, !own.rank.Works() || own.why == ReasonHeld, own.ramp
-	case own.closeness > first.closeness:
+	case own.apart > first.apart:
 		t.cause.Why, t.abrupt, t.ramp = ReasonFollowing, own.locality.abrupt, own.locality.ramp
 	default:
 		t.cause.Why = reasonOrdered

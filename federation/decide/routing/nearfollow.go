@@ -52,7 +52,7 @@ func (m *motion) pulledAt(was, next *course) (ready time.Duration, pulled bool) 
 		cluster := m.cs[i].Cluster
 		pulled = pulled || was.following.nonLocalAt(cluster) != next.following.nonLocalAt(cluster)
 		if o := m.ground.near.services[m.port.Service].placedExporter(cluster); o != nil && m.goal[i] > m.has[i] {
-			ready = max(ready, o.begins)
+			ready = max(ready, o.returned)
 		}
 	}
 	return ready, pulled

@@ -36,9 +36,9 @@ func newPanicWorld(t *testing.T) *panicWorld {
 		}
 	}
 	p.OnPanic = func(port string, _ any) { p.told = append(p.told, port) }
-	sound := checks[CheckHealth]
-	t.Cleanup(func() { checks[CheckHealth] = sound })
-	checks[CheckHealth] = func(w *weighing, c *Candidate, x *exporter) finding {
+	sound := sharedChecks[CheckHealth]
+	t.Cleanup(func() { sharedChecks[CheckHealth] = sound })
+	sharedChecks[CheckHealth] = func(w *weighing, c *Candidate, x *exporter) finding {
 		if w.port.Service.Name == p.ill {
 			panic("injected")
 		}

@@ -89,5 +89,5 @@ func permitted(in *Inputs, residencies []table.BoundResidency, cluster federatio
 	g.caller, g.attested = in.Locations[in.Self]
 	x.site.location, x.site.attested = in.Locations[cluster]
 	w := weighing{in: in, ground: &g, residencies: residencies}
-	return w.residency(&Candidate{}, &x).Outcome == Passed
+	return w.residency(&Candidate{}, &x).Outcome == Passed && w.callerResidency(&Candidate{}).Outcome == Passed
 }

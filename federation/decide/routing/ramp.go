@@ -20,14 +20,6 @@ const (
 	// hardOverload is how many times what it can take a target may keep while connections
 	// leave it in steps; what is more leaves at once.
 	hardOverload = 2
-	// settles is how long what is known of a port that is new here may still be incomplete:
-	// so long its shares follow the rules at once.
-	settles = 5 * time.Second
-	// calm is how many dwell times a target has to stand, after traffic has come back to it,
-	// to be trusted as before. Each time that it does not, the next dwell time is doubled, at
-	// most maxDoubled times.
-	calm       = 10
-	maxDoubled = 5
 )
 
 // part is what one cluster takes of a port's connections, in thousandths.
@@ -75,18 +67,18 @@ type course struct {
 	born time.Duration
 	// adopted: the parts are an earlier leader's, and cause was not told.
 	adopted bool
-	// back is since when there has been a reason to move to a better target; 0 is none.
-	back time.Duration
-	// returned is when traffic last began to move back, 0 once that has been judged;
-	// doubled is how often the dwell time is doubled for what has become of it.
-	returned time.Duration
-	doubled  uint8
+	recovery
 	// shed is the part of connections that is refused, in thousandths.
 	shed uint16
 	// reckoned is what loads have said; nil while all connections stay where they are meant to.
 	reckoned *reckoning
 	// due is when the port has to be looked at again although nothing new is known; 0 is never.
 	due time.Duration
+}
+
+// isNew says whether this operator has only just begun to decide the port.
+func (c *course) isNew(now time.Duration) bool {
+	return len(c.parts) == 0 || c.adopted || now-c.born < confirmAfter
 }
 
 func (c *course) share(name federation.ClusterName) uint16 { return shareOf(c.parts, name) }
@@ -118,7 +110,7 @@ func sinceOf(waits []wait, name federation.ClusterName, otherwise time.Duration)
 // better target only after the dwell time.
 func (w *weighing) move(d *Decision, was, next *course) {
 	m := w.aim(d.Candidates, was, next)
-	next.born, next.returned, next.doubled = was.born, was.returned, was.doubled
+	next.born, next.recovery = was.born, recovery{returned: was.returned, doubled: was.doubled}
 	if len(was.parts) == 0 {
 		next.born = m.now
 	}
@@ -128,7 +120,7 @@ func (w *weighing) move(d *Decision, was, next *course) {
 		}
 	}
 	m.drains = next.drains
-	if m.now-next.born < min(w.rules.Spill.Dwell, settles) { // nothing has settled yet that this could disturb
+	if isSettling(next.born, m.now, w.rules.Spill.Dwell) { // nothing has settled yet that this could disturb
 		copy(m.has, m.goal)
 	} else {
 		m.lose(was)
@@ -298,21 +290,22 @@ func (m *motion) step(d *Decision, was, next *course) {
 		outward += m.cs[i].Tier * more
 		must = must || m.goal[i] == 0 && m.has[i] > 0
 	}
-	m.trust(next, m.lost > 0 || outward > 0 && moves >= still)
+	dwell := m.rules.Spill.Dwell
+	if trusted := next.judge(m.now, dwell, m.lost > 0 || outward > 0 && moves >= still); trusted > 0 {
+		m.wake(trusted)
+	}
 	if moves == 0 || moves < still && !must {
 		return
 	}
 	if outward < 0 {
-		if next.back = was.back; next.back == 0 {
-			next.back = m.now
-		}
+		next.since = cmp.Or(was.since, m.now)
 		if !was.adopted && !was.cause.equal(next.cause) { // a person's word has nothing to prove
-			next.back, next.doubled = max(1, m.now-m.rules.Spill.Dwell), 0
+			next.skipDwell(m.now, dwell)
 		} else if ready, pulled := m.pulledAt(was, next); pulled {
-			next.back, next.doubled = max(1, ready-m.rules.Spill.Dwell), 0
+			next.skipDwell(ready, dwell)
 		}
 		draining := was.stepped > 0 && m.firstToGive() != undrained // it does not pause because another cluster flaps
-		if ready := next.back + m.rules.Spill.Dwell<<next.doubled; m.now < ready && !draining {
+		if ready := next.begins(dwell); m.now < ready && !draining {
 			d.Waiting, d.DwellLeft = true, ready-m.now
 			m.wake(ready)
 			return
@@ -323,24 +316,7 @@ func (m *motion) step(d *Decision, was, next *course) {
 	}
 	m.ramp(d, moves, was, next)
 	if len(d.Near) > 0 && !d.Moving { // a follower's next move may be to a better target again, and has its own dwell time
-		next.back = 0
-	}
-}
-
-// trust doubles the dwell time where traffic leaves soon after it had come back, and
-// forgives that once it has stayed.
-func (m *motion) trust(next *course, leaves bool) {
-	if next.returned == 0 {
-		return
-	}
-	trusted := next.returned + calm*(m.rules.Spill.Dwell<<next.doubled)
-	switch {
-	case m.now >= trusted:
-		next.returned, next.doubled = 0, 0
-	case leaves:
-		next.returned, next.doubled = 0, min(next.doubled+1, maxDoubled)
-	default:
-		m.wake(trusted)
+		next.since = 0
 	}
 }
 
@@ -379,23 +355,30 @@ func (w *weighing) followDrains(d *Decision, was, next *course) {
 	}
 	var out time.Duration
 	for _, cluster := range next.cause.drained {
-		for i := range w.in.Drains {
-			drain := &w.in.Drains[i]
-			if !drain.Covers(w.in.Members[cluster], w.port.Service) {
-				continue
-			}
-			if was.share(cluster) > 0 {
-				out = shortest(out, cmp.Or(drain.Ramp, w.rules.Spill.Ramp))
-			}
-			next.homecoming.promised = shortest(next.homecoming.promised, drain.ReturnRamp)
-			d.ConnectionDrain = shortest(d.ConnectionDrain, federation.ConnectionDrain(drain.CloseAfter)) // NeverDrain is negative, and stays
+		p := w.paceOfDrains(cluster)
+		if was.share(cluster) > 0 {
+			out = shortest(out, p.ramp)
 		}
+		next.homecoming.promised = shortest(next.homecoming.promised, p.returnRamp)
+		d.ConnectionDrain = shortest(d.ConnectionDrain, federation.ConnectionDrain(p.closeAfter)) // NeverDrain is negative, and stays
 	}
 	if next.homecoming.until > 0 {
 		w.wake(next.homecoming.until)
 	}
 	w.rules.Spill.Ramp = cmp.Or(shortest(out, w.followRamp), next.homecoming.ramp, w.rules.Spill.Ramp)
 	d.Spill = w.rules.Spill
+}
+
+// pace has the shortest times of a cluster's drains. Each is 0 if no drain sets it.
+type pace struct{ ramp, returnRamp, closeAfter time.Duration }
+
+func (w *weighing) paceOfDrains(cluster federation.ClusterName) (p pace) {
+	for i := range w.in.Drains {
+		if d := &w.in.Drains[i]; d.Covers(w.in.Members[cluster], w.port.Service) {
+			p = pace{shortest(p.ramp, cmp.Or(d.Ramp, w.rules.Spill.Ramp)), shortest(p.returnRamp, d.ReturnRamp), shortest(p.closeAfter, d.CloseAfter)}
+		}
+	}
+	return p
 }
 
 // shortest returns the smaller of a and b, ignoring a value of 0, which means unset.

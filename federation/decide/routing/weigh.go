@@ -21,11 +21,13 @@ type weighing struct {
 	residencies []table.BoundResidency
 	fence       table.Fence
 	holds       []federation.Hold
-	exporters   []exporter
-	outs        []Candidate
-	loads       []load
-	parts       []int
-	motion      motion
+	// headless is set only for a headless dependency. No route leads to a headless export.
+	headless  bool
+	exporters []exporter
+	outs      []Candidate
+	loads     []load
+	parts     []int
+	motion    motion
 	// discounts are the parts of clusters' ready endpoints that do not count, by their health checks.
 	discounts []part
 	// rung is the demotion of the candidates that take new connections; above 0 there are only last
@@ -48,24 +50,16 @@ type weighing struct {
 func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, course) {
 	exports := w.in.Exports[port.Service]
 	ruling := w.ground.book.rule(port.Service, exports)
-	w.port, w.due, w.residencies = port, 0, ruling.Residencies
+	w.begin(port, ruling)
 	d := Decision{Port: port, Consumer: w.in.Self, Rule: RuleDefault, Residencies: ruling.Residencies, PolicyAge: w.in.PolicyAge}
-	w.fence = ruling.fence(w.in.Members)
 	d.Fence = w.fence
 	next := course{}
-	w.rules = ruling.Rules()
 	if ruling.Policy != nil {
 		d.Policy, d.Rule = ruling.Policy.ID, ruling.Policy.ID.String()
 		next.cause.generation = ruling.Policy.Generation
 	}
-	if w.fence.On { // it binds whichever policy decides, and leaves one cluster
-		w.rules.Callers, w.rules.Unlisted, w.rules.HoldAfter = nil, "", 0
-	}
-	d.Entry, d.HoldAfter, w.holds = w.rules.EntryOf(w.in.Self, w.ground.region), w.rules.HoldAfter, nil
-	if w.rules.Resolve(d.Entry); d.HoldAfter > 0 {
-		w.holds = w.in.Holds[port.Service]
-	}
-	fill(&w.rules)
+	d.Entry, d.HoldAfter = w.rules.EntryOf(w.in.Self, w.ground.region), w.rules.HoldAfter
+	w.rules.Resolve(d.Entry)
 	d.OnPartition, d.MaxRecordAge, d.MaxAddedLatency = w.rules.OnPartition, w.rules.MaxRecordAge, w.rules.MaxAddedLatency
 	d.Mode, d.Priority, d.Spill = w.rules.Mode, w.rules.Priority, w.rules.Spill
 	d.Objectives, d.SilenceTimeout, d.OnDegraded = w.rules.Objectives, w.rules.SilenceTimeout, w.rules.Degraded
@@ -81,7 +75,7 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 		w.terminating = true
 		d.Candidates = w.candidates()
 	}
-	w.degrade(d.Candidates, &was, &next)
+	next.worse = w.degrade(d.Candidates, was.worse, was.isNew(w.now))
 	d.Near = ruling.near(port.Service)
 	returns := w.follow(&d, &was, &next)
 	if len(w.holds) > 0 {
@@ -107,6 +101,19 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	w.noteMoved(d.Candidates)
 	next.due = w.due
 	return d, next
+}
+
+// begin takes in what binds all callers of a port. The rules still have every caller's order.
+func (w *weighing) begin(port federation.ServicePort, ruling Ruling) {
+	w.port, w.due, w.holds = port, 0, nil
+	w.rules, w.residencies, w.fence = ruling.Rules(), ruling.Residencies, ruling.fence(w.in.Members)
+	if w.fence.On { // it binds whichever policy decides, and leaves one cluster
+		w.rules.Callers, w.rules.Unlisted, w.rules.HoldAfter = nil, "", 0
+	}
+	if w.rules.HoldAfter > 0 {
+		w.holds = w.in.Holds[port.Service]
+	}
+	fill(&w.rules)
 }
 
 // fill puts the defaults in the place of what rules leave out.
@@ -144,13 +151,7 @@ func (w *weighing) gather(exports []federation.Export, was, next *course) {
 
 func (w *weighing) sortExporters() {
 	slices.SortFunc(w.exporters, func(a, b exporter) int {
-		switch {
-		case a.place.before(b.place):
-			return -1
-		case b.place.before(a.place):
-			return 1
-		}
-		return cmp.Compare(a.export.Cluster, b.export.Cluster)
+		return cmp.Or(a.place.compare(b.place), cmp.Compare(a.export.Cluster, b.export.Cluster))
 	})
 }
 
@@ -320,8 +321,8 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 	if len(next.following.behind) > 0 {
 		slices.Sort(next.following.behind)
 		w.sortExporters()
-		d.Candidates, next.worse = w.candidates(), nil
-		w.degrade(d.Candidates, was, next)
+		d.Candidates = w.candidates()
+		next.worse = w.degrade(d.Candidates, was.worse, was.isNew(w.now))
 	}
 	for i := range d.Candidates {
 		c := &d.Candidates[i]
