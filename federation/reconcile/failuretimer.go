@@ -183,7 +183,7 @@ func (s *portServers) time(d *routing.Decision, c *routing.Candidate, faults fau
 }
 
 // inService reports whether a cluster counts as serving a port, and so can be held if it fails. That starts when it has a traffic
-// share and is known to work, and ends when traffic leaves it for a reason other than failure.
+// share and is known to work, and ends when traffic leaves it for a reason other than failure or following a dependency.
 func inService(c *routing.Candidate, was bool, exports []federation.Export) bool {
 	healthy := c.Reason == routing.ReasonHealthy
 	switch {
@@ -191,7 +191,7 @@ func inService(c *routing.Candidate, was bool, exports []federation.Export) bool
 		return was || c.Ready > 0
 	case isDrained(*c), !c.In && !c.Impaired() && c.Reason != routing.ReasonWithdrawn:
 		return false
-	case healthy && c.Share > 0:
+	case healthy && (c.Share > 0 || c.Yields):
 		checked := slices.ContainsFunc(exports, func(e federation.Export) bool {
 			return e.Cluster == c.Cluster && e.Properties != nil && e.Properties.CheckPort != 0
 		})

@@ -59,3 +59,58 @@ func TestADrainTellsOfFollowersThatFareWorse(t *testing.T) {
 		}
 	}
 }
+
+// withDatabase keeps checkout near a database that runs in both clusters.
+func withDatabase(r *rig, holdAfter time.Duration) (setPods func(ofCheckout, ofDatabase int)) {
+	db, st := federation.ServiceName{Namespace: "shop", Name: "db"}, stored()
+	for _, x := range st.Exports[checkout] {
+		x.Service = db
+		st.Exports[db] = append(st.Exports[db], x)
+	}
+	p := &federation.Policy{ID: federation.PolicyID{Origin: "us-east", Namespace: "shop", Name: "p"}, Order: 1, Revision: 1 << 40}
+	p.Generation, p.Targets, p.HoldAfter, p.Near = 2, []federation.ServiceName{checkout}, holdAfter, []federation.ServiceName{db}
+	st.Policies = []*federation.Policy{p}
+	r.store(st)
+	r.in.Local.Egress = map[federation.ServicePort]routing.EgressPort{port: {Port: 20000}, {Service: db, Port: 80}: {Port: 20001}}
+	return func(ofCheckout, ofDatabase int) {
+		pods := func(n int) map[uint16]PortEndpoints {
+			return map[uint16]PortEndpoints{80: {Ready: []string{"10.0.1.1:8080"}[:n], Total: 1}}
+		}
+		r.in.Local.TCP = map[federation.ServiceName]map[uint16]PortEndpoints{checkout: pods(ofCheckout), db: pods(ofDatabase)}
+	}
+}
+
+func TestAFollowerThatFailsAfterItsDependencyIsHeld(t *testing.T) {
+	for _, later := range []int{0, 2, 30} {
+		f := newFailingBack(5 * time.Second)
+		setPods := withDatabase(f.rig, 5*time.Second)
+		setPods(1, 1)
+		f.run(30)
+		setPods(1, 0)
+		f.run(later)
+		setPods(0, 0)
+		f.run(20)
+		setPods(1, 1)
+		held := f.run(120)
+		if winner, _ := f.view.Decisions[port].Winner(); !held || winner.Cluster != "us-west" {
+			t.Errorf("lost %d s after its database: held is %t, and calls go to %s", later, held, winner.Cluster)
+		}
+	}
+}
+
+func TestEndpointsThatANewLeaderLearnsLateMoveNoFollower(t *testing.T) {
+	r := ready()
+	r.now, r.in.LeaderSince = time.Hour, time.Hour
+	setPods := withDatabase(r, 0)
+	r.in.Local.TCP = nil
+	if r.step().Table != nil {
+		t.Fatal("a table has gone out before the endpoints were known")
+	}
+	setPods(1, 1)
+	for range 300 {
+		r.now += 100 * time.Millisecond
+		if winner, _ := r.step().View.Decisions[port].Winner(); winner.Cluster != "us-east" || winner.Share != 1000 {
+			t.Fatalf("%s after the start, %s has %d of the calls", r.now-time.Hour, winner.Cluster, winner.Share)
+		}
+	}
+}

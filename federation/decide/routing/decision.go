@@ -136,6 +136,8 @@ type Candidate struct {
 	// and is nil if it is.
 	Behind bool   `json:",omitempty"`
 	Apart  *Apart `json:",omitempty"`
+	// Yields says that it is Behind, and would otherwise get calls.
+	Yields bool `json:",omitempty"`
 
 	HealthKnown  bool
 	Ready, Total uint32
@@ -310,7 +312,7 @@ func (d *Decision) alike(o *Decision) bool {
 		if a.Cluster != b.Cluster || a.In != b.In || a.Tier != b.Tier || a.LastResort != b.LastResort || a.Reason != b.Reason ||
 			a.Share != b.Share || a.Want != b.Want || a.Weight != b.Weight || a.Ready != b.Ready || a.Total != b.Total ||
 			a.Capacity != b.Capacity || a.Failing != b.Failing || a.Degraded != b.Degraded || a.Trace != b.Trace || a.Verdict.Kind != b.Verdict.Kind || a.Region != b.Region || a.Via != b.Via || a.Held != b.Held ||
-			!a.Apart.equal(b.Apart) || a.Behind != b.Behind {
+			!a.Apart.equal(b.Apart) || a.Behind != b.Behind || a.Yields != b.Yields {
 			return false
 		}
 	}

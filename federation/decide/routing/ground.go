@@ -80,6 +80,8 @@ func nearness(self bool, home, m federation.Member) near {
 
 // place is where a cluster stands among the targets: smaller is better, equal is one tier.
 type place struct {
+	// standby says that the policy's weights give it no share. Nearness never puts it before a cluster that has one.
+	standby bool
 	// apart is by how much it is less close to the service's dependencies than the best cluster that may take connections.
 	apart  closeness
 	listed uint32 // position in the policy's order; regions that it does not list come last
@@ -92,7 +94,7 @@ type place struct {
 
 // compare is the one order of places, for our own cluster's calls and for those of a follower's exporter.
 func (p place) compare(o place) int {
-	return cmp.Or(cmp.Compare(p.apart, o.apart), cmp.Compare(p.listed, o.listed), cmp.Compare(p.near, o.near), cmp.Compare(p.distance, o.distance), cmp.Compare(p.weighted, o.weighted))
+	return cmp.Or(compareBools(p.standby, o.standby), cmp.Compare(p.apart, o.apart), cmp.Compare(p.listed, o.listed), cmp.Compare(p.near, o.near), cmp.Compare(p.distance, o.distance), cmp.Compare(p.weighted, o.weighted))
 }
 
 // placed puts a site into the order that rules ask for. Weighted regions are all listed
@@ -101,14 +103,10 @@ func placed(cluster federation.ClusterName, s site, rules *federation.Rules) pla
 	p := place{near: s.near, distance: s.rank}
 	switch {
 	case len(rules.Weights) > 0:
-		if weightOf(rules.Weights, s.region) == 0 {
-			p.listed = 1
-		}
+		p.standby = weightOf(rules.Weights, s.region) == 0
 	case len(rules.ClusterWeights) > 0:
 		p.weighted = 1 + slices.IndexFunc(rules.ClusterWeights, func(w federation.ClusterWeight) bool { return w.Cluster == cluster && w.Weight > 0 })
-		if p.weighted == 0 {
-			p.listed = 1
-		}
+		p.standby = p.weighted == 0
 	case len(rules.Regions) > 0:
 		p.listed = position(rules.Regions, s.region)
 	case len(rules.Clusters) > 0:

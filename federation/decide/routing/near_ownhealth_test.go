@@ -56,3 +56,28 @@ func TestNoFollowerMovesToAClusterThatFailsIt(t *testing.T) {
 		})
 	}
 }
+
+func TestNearnessLiftsNoWeightOfZero(t *testing.T) {
+	for name, split := range map[string]federation.Rules{
+		"of a region":  {Weights: []federation.RegionWeight{{Region: "us-east", Weight: 1}, {Region: "us-west"}}},
+		"of a cluster": {ClusterWeights: []federation.ClusterWeight{{Cluster: "us-east", Weight: 1}, {Cluster: "us-west"}}},
+		"left out":     {ClusterWeights: []federation.ClusterWeight{{Cluster: "us-east", Weight: 1}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newChain(func(r map[string]*federation.Rules) {
+				r["middle"].Weights, r["middle"].ClusterWeights = split.Weights, split.ClusterWeights
+			})
+			for _, ready := range []uint32{0, 2, 0} {
+				a.pods("back", "us-east", ready, 0)
+				a.pass(3*time.Second, func() {
+					if got := a.home("middle"); got != 1000 {
+						t.Fatalf("middle keeps %d of its calls at home", got)
+					}
+				})
+			}
+			a.pods("middle", "us-east", 0, 0)
+			a.pass(tick)
+			a.wantHome(t, "without middle's own pods", 0, 0, 0)
+		})
+	}
+}

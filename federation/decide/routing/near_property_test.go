@@ -63,7 +63,7 @@ func anyRules(t *rapid.T, service int, cycles bool) (r federation.Rules) {
 	case 4:
 		r.Clusters = clusters[:3]
 	case 5:
-		r.Weights = []federation.RegionWeight{{Region: regions[0], Weight: 1}, {Region: regions[1], Weight: 3}}
+		r.Weights = []federation.RegionWeight{{Region: regions[0], Weight: 1}, {Region: regions[1], Weight: 3}, {Region: regions[2]}}
 	case 6:
 		r.ClusterWeights = []federation.ClusterWeight{{Cluster: clusters[0], Weight: 1}, {Cluster: clusters[1], Weight: 3}}
 	case 7:
@@ -135,20 +135,14 @@ func TestPropertyNearIsWhatTheClusterItselfDecides(t *testing.T) {
 func TestPropertyNearOnlyOrdersTheBestTargets(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		in := anyApplication(t, true).in
-		without := in
-		without.Policies = nil
-		for _, p := range in.Policies {
-			plain := *p
-			plain.Near = nil
-			without.Policies = append(without.Policies, &plain)
-		}
-		usual := decisionsAt(without, in.Self)
+		usual := decisionsAt(withoutNear(in), in.Self)
 		for port, d := range decisionsAt(in, in.Self) {
 			best := firstChoice(d)
-			someWork := slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return c.In && c.Demotion == best.Demotion && c.Rank().Works() })
-			someNear := slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool {
-				return c.In && c.Demotion == best.Demotion && c.Apart == nil && (c.Rank().Works() || !someWork)
-			})
+			among := func(c routing.Candidate) bool {
+				return c.In && c.Demotion == best.Demotion && hasNoWeight(in, port, c) == hasNoWeight(in, port, best)
+			}
+			someWork := slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return among(c) && c.Rank().Works() })
+			someNear := slices.ContainsFunc(d.Candidates, func(c routing.Candidate) bool { return among(c) && c.Apart == nil && (c.Rank().Works() || !someWork) })
 			if winner, _ := d.Winner(); someNear && winner.Apart != nil {
 				t.Fatalf("%s goes to %s, although a cluster of its rank is near", port, winner.Cluster)
 			}
@@ -156,6 +150,60 @@ func TestPropertyNearOnlyOrdersTheBestTargets(t *testing.T) {
 				was := usual[port].Candidates[slices.IndexFunc(usual[port].Candidates, func(o routing.Candidate) bool { return o.Cluster == c.Cluster })]
 				if c.In != was.In || c.Rank() != was.Rank() || c.Reason != was.Reason || c.Share > 0 && c.Demotion != best.Demotion || !someNear && (c.Share != was.Share || c.Tier != was.Tier) {
 					t.Fatalf("%s with the list:\n%+v\nand without:\n%+v", port, c, was)
+				}
+			}
+		}
+	})
+}
+
+func withoutNear(in routing.Inputs) routing.Inputs {
+	policies := in.Policies
+	in.Policies = nil
+	for _, p := range policies {
+		plain := *p
+		plain.Near = nil
+		in.Policies = append(in.Policies, &plain)
+	}
+	return in
+}
+
+// hasNoWeight says whether a port's policy splits its calls, and gives a candidate none.
+func hasNoWeight(in routing.Inputs, port federation.ServicePort, c routing.Candidate) bool {
+	r := routing.Rule(in.Policies, port.Service, in.Exports[port.Service]).Rules()
+	return len(r.Weights)+len(r.ClusterWeights) > 0 &&
+		!slices.ContainsFunc(r.Weights, func(w federation.RegionWeight) bool { return w.Region == c.Region && w.Weight > 0 }) &&
+		!slices.ContainsFunc(r.ClusterWeights, func(w federation.ClusterWeight) bool { return w.Cluster == c.Cluster && w.Weight > 0 })
+}
+
+// Two routers see one history, one of them without the lists. Residency rules and fences leave both the same targets, and
+// the lists bring no call to a cluster that is held or drained or has no weight, where the other router needs none of these.
+func TestPropertyNearBreaksNoOtherRule(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		a := anyApplication(t, true)
+		var state routing.State
+		for range rapid.IntRange(1, 20).Draw(t, "rounds") {
+			a.disturb(t)
+			a.now += time.Duration(rapid.IntRange(0, 120).Draw(t, "ticks")) * tick
+			a.pass(tick)
+			var usual routing.Result
+			usual, state = routing.Compute(withoutNear(a.in), state, a.now)
+			for port, d := range a.router.Decisions() {
+				plain := usual.Decisions[port].Candidates
+				for rule, breaks := range map[string]func(routing.Candidate) bool{
+					"a hold":        func(c routing.Candidate) bool { return c.Held && c.Want > 0 },
+					"a drain":       func(c routing.Candidate) bool { return c.Drain != federation.PolicyID{} && c.Want > 0 },
+					"a weight of 0": func(c routing.Candidate) bool { return hasNoWeight(a.in, port, c) && c.Want > 0 },
+				} {
+					lastResort := func(c routing.Candidate) bool { return c.Demotion >= routing.RankDrained && c.Want > 0 }
+					if slices.ContainsFunc(d.Candidates, breaks) && !slices.ContainsFunc(plain, breaks) && !slices.ContainsFunc(plain, lastResort) {
+						t.Fatalf("near overrides %s of %s:\n%+v\nwithout it:\n%+v", rule, port, d.Candidates, plain)
+					}
+				}
+				for _, c := range d.Candidates {
+					was := plain[slices.IndexFunc(plain, func(o routing.Candidate) bool { return o.Cluster == c.Cluster })]
+					if c.In != was.In || c.Demotion != was.Demotion || !c.In && c.Share > 0 || c.Behind && c.Yields != (was.Want > 0) {
+						t.Fatalf("%s with the list:\n%+v\nand without:\n%+v", port, c, was)
+					}
 				}
 			}
 		}

@@ -315,7 +315,7 @@ func (m *motion) step(d *Decision, was, next *course) {
 		}
 	}
 	m.ramp(d, moves, was, next)
-	if len(d.Near) > 0 && !d.Moving { // a follower's next move may be to a better target again, and has its own dwell time
+	if !d.Moving { // the next move may be to a better target again, and has its own dwell time
 		next.since = 0
 	}
 }

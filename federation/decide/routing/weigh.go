@@ -292,15 +292,12 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 		}
 		return t
 	}
-	w.narrow(d.Candidates)
 	best, usual := apart, federation.ClusterName("")
-	someWork := slices.ContainsFunc(d.Candidates, func(c Candidate) bool { return w.takes(&c) && c.Rank().Works() })
-	for i := range d.Candidates {
-		// A policy may leave a failing cluster its rank. Nearness must not bring more calls there.
-		if c := &d.Candidates[i]; w.takes(c) && (!someWork || c.Rank().Works()) {
-			best, usual = min(best, localityAt(c.Cluster).closeness), cmp.Or(usual, c.Cluster)
-		}
+	for _, cluster := range w.mayGain(d.Candidates) {
+		best, usual = min(best, localityAt(cluster).closeness), cmp.Or(usual, cluster)
 	}
+	plain := slices.Clone(d.Candidates)
+	w.spread(plain, &course{}, &course{})
 	if t := localityAt(usual); t.closeness > best {
 		returns = t.back
 	}
@@ -327,9 +324,31 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 	for i := range d.Candidates {
 		c := &d.Candidates[i]
 		_, c.Behind = slices.BinarySearch(next.following.behind, c.Cluster)
+		c.Yields = c.Behind && slices.ContainsFunc(plain, func(o Candidate) bool { return o.Cluster == c.Cluster && o.Want > 0 })
 		if t := localityAt(c.Cluster); t.closeness != together {
 			c.Apart = new(t.cause)
 		}
 	}
 	return returns
+}
+
+// mayGain lists the candidates to which nearness may bring calls, in their order. It leaves out a weight of 0 beside a higher one,
+// and a failing cluster that the policy lets keep its rank beside one that works.
+func (w *weighing) mayGain(cs []Candidate) (out []federation.ClusterName) {
+	w.narrow(cs)
+	var best [2]bool
+	for i := range cs {
+		c := &cs[i]
+		if !w.takes(c) {
+			continue
+		}
+		drawbacks := [2]bool{placed(c.Cluster, w.ground.sites[c.Cluster], &w.rules).standby, !c.Rank().Works()}
+		switch order := slices.CompareFunc(drawbacks[:], best[:], compareBools); {
+		case len(out) == 0 || order < 0:
+			best, out = drawbacks, append(out[:0], c.Cluster)
+		case order == 0:
+			out = append(out, c.Cluster)
+		}
+	}
+	return out
 }
