@@ -13,15 +13,15 @@ import (
 // HTTPPolicy is how gateways treat the requests of one service. The zero value is every default.
 type HTTPPolicy struct {
 	// Timeout bounds a request from its head to the end of its response, over all tries. 0 is no bound.
-	Timeout time.Duration
+	Timeout time.Duration `setting:"http.timeout"`
 	// PerTryTimeout bounds each try, from the end of the request to the head of its response. 0 leaves
 	// that to the gateway's --http-response-timeout.
-	PerTryTimeout time.Duration
+	PerTryTimeout time.Duration `setting:"http.perTryTimeout"`
 	// Retries is nil for DefaultHTTPRetries.
-	Retries *HTTPRetries
+	Retries *HTTPRetries `setting:"http.retries"`
 	// Reads is nil if only safe methods read.
-	Reads   *HTTPReads  `json:",omitempty"`
-	Session HTTPSession `json:",omitzero"`
+	Reads   *HTTPReads  `json:",omitempty" setting:"http.reads"`
+	Session HTTPSession `json:",omitzero" setting:"http.session"`
 }
 
 // HTTPRetries says when an idempotent request is sent again. Every field holds as it is.

@@ -12,6 +12,8 @@ const (
 	MinLevel Level = 9
 	// LevelSharedAccess is the first at which an exporter shares its access rules, and enforces those of others.
 	LevelSharedAccess Level = 10
+	// LevelInheritance is the first at which a service takes settings from broader policies.
+	LevelInheritance Level = 10
 	// CurrentLevel is that of this program.
 	CurrentLevel Level = 10
 )

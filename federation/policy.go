@@ -96,54 +96,47 @@ const (
 	ScopeUnknown
 )
 
-// Rules are what a policy asks of its targets. The zero value is the defaults.
+// Rules are what a policy asks of its targets. The zero value sets nothing; see Setting.
 type Rules struct {
 	// Regions is the order of preference, first is best. A consumer's own region
 	// has no privilege beyond its place in the list. Empty: the nearest by measured
 	// round trip, the own region first.
-	Regions []Region
+	Regions []Region `setting:"order"`
 	// Weights splits new connections between regions in place of an order; regions
 	// that it does not list come last. At most one of Regions and Weights is set.
-	Weights []RegionWeight
+	Weights []RegionWeight `setting:"order"`
 	// Clusters and ClusterWeights are Regions and Weights by cluster. Active lets one cluster serve, and no
 	// other; it binds whichever policy decides. Only one of these five is set.
-	Clusters       []ClusterName   `json:",omitempty"`
-	ClusterWeights []ClusterWeight `json:",omitempty"`
-	Active         Active          `json:",omitzero"`
+	Clusters       []ClusterName   `json:",omitempty" setting:"order"`
+	ClusterWeights []ClusterWeight `json:",omitempty" setting:"order"`
+	Active         Active          `json:",omitzero" setting:"order"`
 	// OnPartition says what becomes of a target whose data path is dead.
-	OnPartition PartitionPolicy
+	OnPartition PartitionPolicy `setting:"onPartition"`
 	// MaxRecordAge is how old a cluster's health record may be for it to stay a target;
 	// 0 is no bound: an old record counts until its owner says otherwise.
-	MaxRecordAge time.Duration
+	MaxRecordAge time.Duration `setting:"maxRecordAge"`
 	// MaxAddedLatency is how long a round trip from the consumer to a region may be for
 	// it to be a target; 0 is no bound. BeyondLatency says what becomes of those farther.
-	MaxAddedLatency time.Duration
-	BeyondLatency   BeyondLatency
+	MaxAddedLatency time.Duration `setting:"maxAddedLatency"`
+	BeyondLatency   BeyondLatency `setting:"maxAddedLatency"`
 	Spill           Spill
-	Mode            Mode
+	Mode            Mode `setting:"mode"`
 	// Residency is where the service's bytes may go. It binds whichever policy decides.
-	Residency Residency
+	Residency Residency `setting:"-"`
 	// Objectives are what the service's callers are promised.
 	Objectives Objectives
-	// Priority says who is served where nothing has headroom.
-	Priority Priority
-	// HTTP holds the timeouts and retries of requests, on ports that carry HTTP.
-	HTTP HTTPPolicy
-	// SilenceTimeout is how long open connections outlive a silent path; 0 is DefaultSilenceTimeout.
-	SilenceTimeout time.Duration
-	// Degraded says what becomes of the traffic of a degraded target; empty leaves that to a broader policy, or is DegradedMoveOnFailure.
-	Degraded DegradedAction `json:",omitempty"`
-	// FailureCodes are further HTTP statuses that count as failures when clusters are compared.
-	FailureCodes []int `json:",omitempty"`
-	// ConnectionDrain is how long connections stay at a cluster that new ones no longer go to.
-	ConnectionDrain ConnectionDrain `json:",omitempty"`
+	CallSettings
+	// Degraded says what becomes of the traffic of a degraded target; empty is DegradedMoveOnFailure.
+	Degraded DegradedAction `json:",omitempty" setting:"degraded"`
 	// Callers have other orders for some clusters; see Resolve. Unlisted is about what an order leaves out.
-	Callers  []CallerOrder `json:",omitempty"`
-	Unlisted Unlisted      `json:",omitempty"`
+	Callers  []CallerOrder `json:",omitempty" setting:"order"`
+	Unlisted Unlisted      `json:",omitempty" setting:"order"`
 	// HoldAfter is how long a failure lasts before its cluster gets a Hold; 0 is automatic failback.
-	HoldAfter time.Duration `json:",omitempty"`
+	HoldAfter time.Duration `json:",omitempty" setting:"failback"`
 	// Near are the services that the targets stay near: clusters that call all of them in their own region come first. It is sorted.
-	Near []ServiceName `json:",omitempty"`
+	Near []ServiceName `json:",omitempty" setting:"near"`
+	// Reset are the settings that take their defaults, whatever a broader policy says. It is sorted.
+	Reset []Setting `json:",omitempty" setting:"-"`
 }
 
 // DegradedAction is what becomes of the traffic of a cluster that serves worse than another.
@@ -187,13 +180,14 @@ const (
 type Spill struct {
 	// Threshold is the ready part of a target's endpoints, in thousandths, that takes all of
 	// its traffic; with less ready it keeps the part ready/Threshold and the rest moves on.
-	Threshold uint16
+	Threshold uint16 `setting:"spill.threshold"`
 	// Floor is the ready part, in thousandths, under which it takes nothing new as long
 	// as another target does.
-	Floor uint16
+	Floor uint16 `setting:"spill.floor"`
 	// Ramp is how long a voluntary move of all traffic takes; Dwell is how long a reason
 	// to move back must have stood before it begins. Hard loss waits for neither.
-	Ramp, Dwell time.Duration
+	Ramp  time.Duration `setting:"spill.ramp"`
+	Dwell time.Duration `setting:"spill.dwell"`
 }
 
 // Mode says who moves traffic.
@@ -222,11 +216,11 @@ type Residency struct {
 // Objectives are promises to a service's callers; zero is none.
 type Objectives struct {
 	// Availability is the part of connections that are served, in millionths.
-	Availability uint32
+	Availability uint32 `setting:"objectives.availability"`
 	// LatencyP99 bounds how long acceptance takes for 99 of 100.
-	LatencyP99 time.Duration
+	LatencyP99 time.Duration `setting:"objectives.latencyP99"`
 	// Responses has budgets, gates and drills time an HTTP request until its response begins.
-	Responses bool `json:",omitempty"`
+	Responses bool `json:",omitempty" setting:"objectives.latencyP99"`
 }
 
 // Priority is a class of services.
@@ -265,19 +259,15 @@ func (p PartitionPolicy) Or() PartitionPolicy {
 	return p
 }
 
-// SameRules says whether two policies ask the same of a target, so that their authors
-// are co-authors. One that leaves Degraded empty agrees with both ways to move.
+// SameRules says whether two policies, each taken alone, ask the same of a target, so that their authors are co-authors.
 func (r Rules) SameRules(o Rules) bool {
-	if r.Degraded == "" && o.Degraded.Moves() || o.Degraded == "" && r.Degraded.Moves() {
-		r.Degraded = o.Degraded
-	}
-	return r.Identical(o)
-}
-
-// Identical says whether replacing the rules by the others changes nothing.
-func (r Rules) Identical(o Rules) bool {
+	r.Degraded, o.Degraded = cmp.Or(r.Degraded, DegradedMoveOnFailure), cmp.Or(o.Degraded, DegradedMoveOnFailure)
+	r.Reset, o.Reset = nil, nil
 	return reflect.DeepEqual(r.canonical(), o.canonical())
 }
+
+// Identical says whether replacing the rules by the others changes nothing, whatever broader policies set.
+func (r Rules) Identical(o Rules) bool { return r.SameRules(o) && r.setsSame(&o) }
 
 // canonical has defaults in the place of empty words, and nil in the place of empty lists.
 func (r Rules) canonical() Rules {

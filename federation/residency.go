@@ -46,14 +46,8 @@ func (r Residency) Restricts() bool {
 // Asks says whether there is anything that binds a service: places, or the age of the rules.
 func (r Residency) Asks() bool { return r.MaxPolicyAge > 0 || r.Restricts() }
 
-// OnlyResidency says whether the rules ask for a residency and for nothing else. They leave
-// the rest to whoever decides without them.
-func (r *Rules) OnlyResidency() bool {
-	return r.Residency.Asks() && r.preferences() == 0 && r.OnPartition.Or() == PartitionDemote &&
-		r.MaxRecordAge == 0 && r.MaxAddedLatency == 0 && r.Spill == Spill{} && (r.Mode == "" || r.Mode == ModeAutomatic) &&
-		r.Objectives == Objectives{} && (r.Priority == "" || r.Priority == PriorityNormal) && r.HTTP.IsDefault() && r.SilenceTimeout == 0 &&
-		r.Degraded != DegradedReport && len(r.FailureCodes) == 0 && r.ConnectionDrain == 0 && !r.NeedsMoves() && len(r.Near) == 0
-}
+// OnlyResidency says whether the rules ask for a residency, and set nothing else.
+func (r *Rules) OnlyResidency() bool { return r.Residency.Asks() && r.setsSame(&Rules{}) }
 
 // forbids: an unknown place (empty) is neither allowed nor safe from being denied.
 func forbids[T ~string](allowed, denied []T, at T) bool {

@@ -27,7 +27,7 @@ func (p Policy) Validate() error {
 func (v PolicyVersion) Validate(id PolicyID) error {
 	for name, n := range map[string]int{
 		"targets": len(v.Targets), "labels": len(v.Labels), "regions": len(v.Regions), "region weights": len(v.Weights),
-		"clusters": len(v.Clusters), "cluster weights": len(v.ClusterWeights), "failure codes": len(v.FailureCodes), "services in near": len(v.Near),
+		"clusters": len(v.Clusters), "cluster weights": len(v.ClusterWeights), "failure codes": len(v.FailureCodes), "services in near": len(v.Near), "settings in reset": len(v.Reset),
 		"allowed regions": len(v.Residency.AllowedRegions), "denied regions": len(v.Residency.DeniedRegions),
 		"allowed jurisdictions": len(v.Residency.AllowedJurisdictions), "denied jurisdictions": len(v.Residency.DeniedJurisdictions),
 	} {

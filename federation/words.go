@@ -66,7 +66,9 @@ func (r Rules) Words() []string {
 	say(r.Objectives.LatencyP99 > 0, "p99 up to %s", r.Objectives.LatencyP99)
 	say(r.Objectives.Responses, "late responses count")
 	say(r.Priority != PriorityNormal, "priority %s", r.Priority)
-	return append(out, r.HTTP.Words()...)
+	out = append(out, r.HTTP.Words()...)
+	say(len(r.Reset) > 0, "the default for %s", list(r.Reset))
+	return out
 }
 
 // Words says in short phrases where a service's bytes may go.

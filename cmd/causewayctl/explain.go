@@ -175,6 +175,7 @@ func explainTable(w io.Writer, services []explain.Service) {
 		explainRulesText(w, s)
 		inheritedAccessText(w, s.InheritedAccess)
 		ignoredText(w, s.IgnoredExports)
+		settingsText(w, s.Settings)
 		_, _ = fmt.Fprintln(w)
 		_, _ = fmt.Fprintln(w, "CLUSTER\tREGION\tIN\tTIER\tSHARE\tWANTED\tWHY\tREADY\tCAP\tLOAD\tERRORS\tZONES\tHEALTH AGE\tVERDICT\tFOR\tRTT")
 		for _, c := range s.Candidates {

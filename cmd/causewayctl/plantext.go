@@ -74,10 +74,10 @@ func planPolicyText(w io.Writer, o explain.PlanPolicy) {
 	}
 	say(w, "%s policy %s%s", sign, o.Policy, note(o.Why))
 	for _, c := range o.Loses {
-		say(w, "    loses %s to the older policy %s (order %d), and changes nothing for it", c.Service, c.Other, c.Order)
+		say(w, "    loses %s to the older policy %s (order %d)", contested(c), c.Other, c.Order)
 	}
 	for _, c := range o.Overrides {
-		say(w, "    takes %s from the newer policy %s (order %d)", c.Service, c.Other, c.Order)
+		say(w, "    takes %s from the newer policy %s (order %d)", contested(c), c.Other, c.Order)
 	}
 	for _, s := range o.Unexported {
 		say(w, "    WARNING: no cluster exports %s", s)
@@ -85,7 +85,7 @@ func planPolicyText(w io.Writer, o explain.PlanPolicy) {
 	if o.Unplaced != "" {
 		say(w, "    WARNING: %s", o.Unplaced)
 	}
-	for _, text := range slices.Concat(o.Ineffective, o.Drops) {
+	for _, text := range o.Ineffective {
 		say(w, "    WARNING: %s", text)
 	}
 	for _, hold := range o.Releases {
@@ -94,6 +94,14 @@ func planPolicyText(w io.Writer, o explain.PlanPolicy) {
 	for i, wave := range o.Waves {
 		planWaveText(w, i+1, wave)
 	}
+}
+
+// contested names a service, or those of its settings that two policies disagree on.
+func contested(c explain.PlanContest) string {
+	if len(c.Settings) == 0 {
+		return c.Service
+	}
+	return strings.Join(c.Settings, ", ") + " of " + c.Service
 }
 
 func planWaveText(w io.Writer, number int, wave explain.PlanWave) {
@@ -122,6 +130,7 @@ func planServiceText(w io.Writer, s explain.PlanService) {
 			say(w, "      rules after:  %s", rules(c.After))
 		}
 	}
+	planSettingsText(w, name, s.Consumers)
 	if s.Moved > 0 || !slices.ContainsFunc(s.Consumers, func(c explain.PlanConsumer) bool { return len(c.After.ClusterShare) > 0 }) { // it counts regions
 		say(w, "  %s  from all %d clusters: %s -> %s (%s of new connections move)", name, s.Importers, shares(s.Before), shares(s.After), part(s.Moved))
 	}

@@ -482,8 +482,8 @@ spec:
                       degraded is what happens when a cluster or pod answers, but serves clearly worse than another.
                       MoveOnFailure, the default, moves traffic only if failures rise; writes, gRPC calls and TCP
                       connections leave a cluster only if half of them fail. Move also acts on fewer failures,
-                      slowness and unusual statuses. Report only shows the evidence. Unset, it takes Move from a
-                      broader policy or the defaults. Between clusters, the modes Advise and Manual imply Report.
+                      slowness and unusual statuses. Report only shows the evidence. Between clusters,
+                      the modes Advise and Manual imply Report.
                     enum:
                     - MoveOnFailure
                     - Move
@@ -751,7 +751,6 @@ spec:
                     - message: latencyOf needs latencyP99
                       rule: '!has(self.latencyOf) || has(self.latencyP99)'
                   onPartition:
-                    default: Demote
                     description: |-
                       onPartition is how a calling cluster treats a cluster that it cannot reach, because the
                       link, the gateways or the whole cluster are down. A failed control plane alone does not

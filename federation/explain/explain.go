@@ -206,6 +206,8 @@ type Service struct {
 	Entry string `json:"entry,omitempty"`
 	// Follows says in a sentence what the policy's list near does to the order; absent without that list.
 	Follows string `json:"follows,omitempty"`
+	// Settings are those that a policy sets; only explain tells them.
+	Settings []Setting `json:"settings,omitempty"`
 	// DwellLeftMS is how much longer it is Waiting.
 	DwellLeftMS int64 `json:"dwellLeftMs,omitempty"`
 	// Diagnosis is absent from a replica that does not lead.

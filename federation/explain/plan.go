@@ -127,8 +127,6 @@ type PlanPolicy struct {
 	Unexported []string      `json:"unexported,omitempty"`
 	Unplaced   string        `json:"unplaced,omitempty"` // what its residency speaks of and nobody stands in
 	Waves      []PlanWave    `json:"waves,omitempty"`
-	// Drops says which settings of broader policies its services would lose.
-	Drops []string `json:"drops,omitempty"`
 	// Ineffective says where its rules would do nothing, and Releases which holds it would end.
 	Ineffective []string `json:"ineffective,omitempty"`
 	Releases    []string `json:"releases,omitempty"`
@@ -139,6 +137,8 @@ type PlanContest struct {
 	Service string `json:"service"`
 	Other   string `json:"other"`
 	Order   uint64 `json:"order"`
+	// Settings are those that the two disagree on; absent if one is another cluster's copy of the other.
+	Settings []string `json:"settings,omitempty"`
 }
 
 // PlanWave is one step of a rollout.
@@ -195,6 +195,8 @@ type PlanSide struct {
 	// Entry is as in Service. Held are the clusters that wait for a manual failback.
 	Entry string   `json:"entry,omitempty"`
 	Held  []string `json:"held,omitempty"`
+	// Settings are those that a policy sets.
+	Settings []Setting `json:"settings,omitempty"`
 }
 
 // PlanTarget is a cluster that serves.
@@ -224,12 +226,12 @@ func PlanOf(p plan.Plan) Plan {
 func planPolicy(o plan.Outcome) PlanPolicy {
 	return PlanPolicy{
 		Policy: o.Policy.String(), Action: string(o.Action), Why: o.Why, Loses: each(o.Loses, planContest), Overrides: each(o.Overrides, planContest),
-		Unexported: each(o.Unexported, federation.ServiceName.String), Unplaced: o.Unplaced, Waves: each(o.Waves, planWave), Ineffective: o.Ineffective, Drops: o.Drops, Releases: o.Releases,
+		Unexported: each(o.Unexported, federation.ServiceName.String), Unplaced: o.Unplaced, Waves: each(o.Waves, planWave), Ineffective: o.Ineffective, Releases: o.Releases,
 	}
 }
 
 func planContest(c plan.Contest) PlanContest {
-	return PlanContest{Service: c.Target.String(), Other: c.Other.String(), Order: c.Order}
+	return PlanContest{Service: c.Target.String(), Other: c.Other.String(), Order: c.Order, Settings: texts(c.Settings)}
 }
 
 func planWave(w plan.Wave) PlanWave { return PlanWave{Clusters: texts(w.Clusters), Rest: w.Rest} }
@@ -252,7 +254,7 @@ func planConsumer(c plan.Consumer, port federation.ServicePort) PlanConsumer {
 
 func planSide(s plan.Side, port federation.ServicePort) PlanSide {
 	return PlanSide{
-		Rule: s.Rule, Entry: s.Entry.String(), Held: s.Held, OnPartition: string(s.Rules.OnPartition.Or()), MaxRecordAgeMS: s.Rules.MaxRecordAge.Milliseconds(),
+		Rule: s.Rule, Entry: s.Entry.String(), Held: s.Held, Settings: settingsOf(s.Ruling), OnPartition: string(s.Rules.OnPartition.Or()), MaxRecordAgeMS: s.Rules.MaxRecordAge.Milliseconds(),
 		Rules: otherRules(s), Share: byRegion(s.Shares), ClusterShare: byCluster(s), Tiers: each(s.Tiers, planTier), HTTP: httpOf(s.Rules.HTTP, whyNotHTTP(port, s.AppProtocol, s.Headless)),
 	}
 }

@@ -24,6 +24,7 @@ func Explained(decisions []routing.Decision) []Service {
 	out := []Service{}
 	for _, d := range decisions {
 		s := service(d)
+		s.Settings = settingsOf(d.Ruling)
 		for i, c := range d.Candidates {
 			s.Candidates[i].Steps = each(d.Steps(c), step)
 		}

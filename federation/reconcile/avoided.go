@@ -14,11 +14,11 @@ import (
 func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Router) {
 	var requests table.Requests
 	for port, d := range router.Decisions() {
-		if !underWay(r.stored.Rollouts[d.Policy]) || federation.HasAffinity(r.stored.Exports[port.Service]) { // few clients do not split evenly
+		if r.gated().by[port.Service] == nil || federation.HasAffinity(r.stored.Exports[port.Service]) { // few clients do not split evenly
 			continue
 		}
 		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
-		if p := router.Ruling(port.Service).Policy; i < 0 || p == nil || !byCluster(p.Rules, d.Entry) {
+		if i < 0 || !byCluster(router.Ruling(port.Service).Rules(), d.Entry) {
 			continue
 		}
 		if requests == nil {
@@ -37,7 +37,7 @@ func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Rou
 func countDegraded(calls []federation.ServiceCalls, r *round, decisions map[federation.ServicePort]routing.Decision, moved *movedCalls) {
 	for port, c := range (&View{Decisions: decisions}).Degraded() {
 		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
-		if i < 0 || !underWay(r.stored.Rollouts[decisions[port].Policy]) {
+		if i < 0 || r.gated().by[port.Service] == nil {
 			continue
 		}
 		switch bad := part(c.Want, c.Degraded.Here); {

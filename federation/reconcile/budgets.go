@@ -50,7 +50,7 @@ func importedObjectives(r *round, policies []*federation.Policy, router *routing
 		return out
 	}
 	for port := range r.Local.Egress {
-		if o := router.Ruling(port.Service).Objectives(); o != (federation.Objectives{}) {
+		if o := router.Ruling(port.Service).Rules().Objectives; o != (federation.Objectives{}) {
 			out[port.Service] = o
 		}
 	}

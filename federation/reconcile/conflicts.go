@@ -9,28 +9,21 @@ import (
 
 // noteConflicts sets values[i].LosesTo if an older, conflicting policy of the same scope overrides policies[i] for some service.
 func noteConflicts(values []explain.AuthoredValue, policies []federation.Policy, st *policystore.State) {
-	older := map[string][]*federation.Policy{} // by namespace
+	all := make([]*federation.Policy, len(policies))
 	for i := range policies {
-		p := &policies[i]
+		all[i] = &policies[i]
+	}
+	overlaps := routing.NewOverlaps(all, st.Exports)
+	for i, p := range all {
 		if _, kept := p.ID.KeptFence(); kept || p.OnlyResidency() {
 			continue
 		}
-		for _, service := range selected(&round{stored: st}, p) {
-			if winner := routing.Rule(older[p.ID.Namespace], service, st.Exports[service]).Policy; winner != nil && conflicts(winner, p) {
-				values[i].LosesTo = winner.ID.String()
+		others, exports := overlaps.Of(p)
+		for _, ruling := range routing.Rulings(p, routing.Overtaken(p, others), exports) {
+			if rival := ruling.Contest(p).Rival; rival != nil {
+				values[i].LosesTo = rival.ID.String()
 				break
 			}
 		}
-		older[p.ID.Namespace] = append(older[p.ID.Namespace], p)
 	}
-}
-
-// conflicts reports whether two policies have the same scope but different rules. A later promotion of an active cluster in p does not
-// count as a difference.
-func conflicts(older, p *federation.Policy) bool {
-	rules := older.Rules
-	if rules.Active.IsSet() && p.Active.Supersedes(rules.Active) {
-		rules.Active = p.Active
-	}
-	return older.Scope == p.Scope && !rules.SameRules(p.Rules)
 }

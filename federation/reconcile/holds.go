@@ -137,11 +137,10 @@ func (s *State) newHoldSet(r *round) *holdSet {
 
 // manualPolicy names the policy that gives a service manual failback; "" is none.
 func (s *holdSet) manualPolicy(service federation.ServiceName) string {
-	ruling := s.ruling(service)
-	if ruling.Policy == nil || ruling.Policy.HoldAfter == 0 || ruling.Active != nil {
-		return ""
+	if p := s.ruling(service).ManualFailback(); p != nil {
+		return anyOrigin(p.ID)
 	}
-	return anyOrigin(ruling.Policy.ID)
+	return ""
 }
 
 // add inserts h if it still applies, and reports whether it applies. An existing hold for the same service and cluster is replaced only by

@@ -109,6 +109,8 @@ type round struct {
 	Peers Peers
 	// gathered is nil until evidence has been called.
 	gathered *destination.Evidence
+	// rolling is what gated has returned, or nil.
+	rolling *gatedServices
 }
 
 // informed says whether there is a federation whose stored content is known.

@@ -130,14 +130,14 @@ func (m *movedCalls) update(r *round, router *routing.Router, requests table.Req
 	}
 	for port, p := range m.ports {
 		d, imported := decisions[port]
-		rolling := underWay(r.stored.Rollouts[d.Policy])
+		rolling := r.gated().by[port.Service]
 		switch {
 		case !imported:
 			delete(m.ports, port)
-		case !p.moving(&d, rolling, r.now):
+		case !p.moving(&d, rolling != nil, r.now):
 			p.settle(&d, requests[port], fold, r.now)
-		case rolling:
-			plan := cmp.Or(router.Ruling(port.Service).Policy.Rollout, &federation.RolloutPlan{})
+		case rolling != nil:
+			plan := cmp.Or(rolling.Rollout, &federation.RolloutPlan{})
 			p.compare(r, &d, requests[port], comparing{fold: fold, allowed: destination.Allowed(plan.MaxErrors)})
 		default:
 			p.compare(r, &d, requests[port], comparing{fold: fold, allowed: destination.MinRise})
@@ -200,11 +200,11 @@ func (m *movedCalls) compares(port federation.ServicePort) bool {
 
 // countWorse lets rollout gates see regressions. It raises a service's error rate in calls to at least the increase in bad responses at any
 // cluster that gained traffic.
-func (m *movedCalls) countWorse(calls []federation.ServiceCalls, r *round, decisions map[federation.ServicePort]routing.Decision) {
+func (m *movedCalls) countWorse(calls []federation.ServiceCalls, r *round) {
 	for port, p := range m.ports {
 		for _, rise := range p.worse {
 			i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
-			if i >= 0 && underWay(r.stored.Rollouts[decisions[port].Policy]) {
+			if i >= 0 && r.gated().by[port.Service] != nil {
 				calls[i].Errors = calls[i].Errors.Worse(federation.Measure{Known: true, PerMille: uint16(1000 * rise.Share)})
 			}
 		}

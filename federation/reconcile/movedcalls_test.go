@@ -95,7 +95,7 @@ func TestAGateLeavesUnusualStatusesToTheComparisonOfMovedCalls(t *testing.T) {
 			}
 			m.d.Candidates[cluster].Want, m.d.Candidates[cluster].Degraded = 500, c.found
 			r, calls := m.round(), []federation.ServiceCalls{{Service: port.Service}}
-			r.stored.Rollouts = map[federation.PolicyID]federation.Rollout{m.d.Policy: {Phase: federation.RolloutProgressing}}
+			r.stored = new(rolling(federation.RolloutProgressing))
 			countDegraded(calls, r, map[federation.ServicePort]routing.Decision{port: m.d}, &movedCalls{ports: map[federation.ServicePort]*portCalls{port: &m.calls}})
 			if got := calls[0].Errors.PerMille; got != c.want {
 				t.Errorf("%s, in %s: the gate reads %d per mille, want %d", name, m.d.Candidates[cluster].Cluster, got, c.want)

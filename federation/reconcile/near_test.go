@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
@@ -111,6 +112,32 @@ func TestEndpointsThatANewLeaderLearnsLateMoveNoFollower(t *testing.T) {
 		r.now += 100 * time.Millisecond
 		if winner, _ := r.step().View.Decisions[port].Winner(); winner.Cluster != "us-east" || winner.Share != 1000 {
 			t.Fatalf("%s after the start, %s has %d of the calls", r.now-time.Hour, winner.Cluster, winner.Share)
+		}
+	}
+}
+
+// checkout has a policy of its own. It inherits from the namespace's, and follows the database.
+func TestGatesWatchTheServicesThatInheritOrFollow(t *testing.T) {
+	db := federation.ServiceName{Namespace: "shop", Name: "db"}
+	for name, version := range map[string]federation.PolicyVersion{
+		"it inherits": {Generation: 2, Scope: federation.ScopeNamespace, Regions: []federation.Region{"us-west"}},
+		"it follows":  {Generation: 2, Targets: []federation.ServiceName{db}, Regions: []federation.Region{"us-west"}},
+	} {
+		r := ready()
+		withDatabase(r, 0)(1, 1)
+		st, change := *r.in.Store.State, rolling(federation.RolloutProgressing)
+		change.Policies[0].PolicyVersion, change.Policies[0].Order = version, 2
+		st.Policies[0].ID.Name = "team"
+		st.Policies, st.Rollouts = append(st.Policies, change.Policies[0]), change.Rollouts
+		r.store(st)
+		r.follows("gw-1", map[federation.ServicePort]table.PortCalls{port: {Outcomes: 100, Failed: 50}})
+		out := r.step()
+		if winner, _ := out.View.Decisions[port].Winner(); winner.Cluster != "us-west" {
+			t.Errorf("%s: the wave sends checkout to %s", name, winner.Cluster)
+		}
+		measured := slices.ContainsFunc(out.Presence.Calls, func(c federation.ServiceCalls) bool { return c.Service == checkout && c.Errors.PerMille == 500 })
+		if gated := r.RolloutInputs(r.in, r.now).Reached[rolled]; !measured || !slices.Contains(gated, checkout) {
+			t.Errorf("%s: the cluster reports %+v, and the gates read %v", name, out.Presence.Calls, gated)
 		}
 	}
 }

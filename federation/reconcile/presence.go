@@ -42,7 +42,7 @@ func (s *State) presence(r *round) federation.Presence {
 		measured := slices.Clone(p.calls)
 		countAvoided(p.calls, r, &s.routes.router)
 		countDegraded(p.calls, r, s.degraded.decisions, &s.moves.calls)
-		s.moves.calls.countWorse(p.calls, r, s.degraded.decisions)
+		s.moves.calls.countWorse(p.calls, r)
 		markLoneFailures(p.calls, measured, r)
 	}
 	refusals, complete := s.refusals(r)
@@ -87,7 +87,7 @@ func (s *State) watched(r *round, readings []federation.DrillReading) []federati
 	var lists [][]federation.ServiceName
 	for _, p := range r.stored.Policies {
 		if underWay(r.stored.Rollouts[p.ID]) {
-			lists = append(lists, selected(r, p))
+			lists = append(lists, r.gated().services[p.ID])
 		}
 	}
 	var drilled []federation.ServiceName
@@ -228,7 +228,7 @@ func (s *State) refusals(r *round) (out []federation.Refusal, all bool) {
 }
 
 // overruled returns a policy that takes precedence over a generation of another that is in force here.
-// It is nil if that one decides for any service, or selects none that is exported. Defaults of the
+// It is nil if a setting of that one holds for any service, or selects none that is exported. Defaults of the
 // federation are not overruled by narrower policies.
 func (s *State) overruled(r *round, id federation.PolicyID, generation int64) (by *federation.Policy) {
 	at := slices.IndexFunc(s.policies.Held, func(h *HeldPolicy) bool { return h.ID == id })
@@ -241,13 +241,14 @@ func (s *State) overruled(r *round, id federation.PolicyID, generation int64) (b
 	}
 	alone := []*federation.Policy{p}
 	for _, svc := range selected(r, p) {
-		if routing.Rule(alone, svc, r.stored.Exports[svc]).Policy == nil {
+		if len(routing.Rule(alone, svc, r.stored.Exports[svc]).Policies) == 0 {
 			continue
 		}
-		winner := s.routes.router.Ruling(svc).Policy
-		if winner == nil || winner.ID == p.ID || winner.SameRules(p.Rules) {
+		contest := s.routes.router.Ruling(svc).Contest(p)
+		if contest.Applies {
 			return nil
 		}
+		winner := cmp.Or(contest.Rival, contest.Narrower)
 		if (p.Scope != federation.ScopeFederation || winner.Scope == p.Scope) && (by == nil || winner.Order < by.Order) {
 			by = winner
 		}

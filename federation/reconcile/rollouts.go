@@ -1,7 +1,9 @@
 package reconcile
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -34,14 +36,40 @@ func (s *State) RolloutInputs(in Inputs, now time.Duration) rollout.Inputs {
 		Readings: s.readings(r), Burning: burning(r.stored.Presence),
 		Reached: map[federation.PolicyID][]federation.ServiceName{}, Unwatched: map[federation.PolicyID]int{},
 	}
-	for _, p := range r.stored.Policies {
-		if p.Scope != federation.ScopeName && underWay(r.stored.Rollouts[p.ID]) {
-			all := selected(r, p)
-			out.Reached[p.ID] = all[:min(len(all), federation.MaxPresenceCalls)]
-			out.Unwatched[p.ID] = len(all) - len(out.Reached[p.ID])
-		}
+	for id, all := range r.gated().services {
+		out.Reached[id] = all[:min(len(all), federation.MaxPresenceCalls)]
+		out.Unwatched[id] = len(all) - len(out.Reached[id])
 	}
 	return out
+}
+
+// gatedServices are those that the gates of the rollouts under way watch.
+type gatedServices struct {
+	// services has for each such policy the services that it reaches, and then their followers.
+	services map[federation.PolicyID][]federation.ServiceName
+	// by has for each of those services the oldest such policy.
+	by map[federation.ServiceName]*federation.Policy
+}
+
+// gated works them out once in a round.
+func (r *round) gated() *gatedServices {
+	if r.rolling != nil {
+		return r.rolling
+	}
+	r.rolling = &gatedServices{map[federation.PolicyID][]federation.ServiceName{}, map[federation.ServiceName]*federation.Policy{}}
+	for _, p := range r.stored.Policies {
+		if !underWay(r.stored.Rollouts[p.ID]) {
+			continue
+		}
+		own := selected(r, p)
+		followers := routing.Followers(slices.Values(own), r.stored.Policies, r.stored.Exports)
+		slices.SortFunc(followers, federation.ServiceName.Compare)
+		r.rolling.services[p.ID] = slices.Concat(own, followers)
+		for _, service := range r.rolling.services[p.ID] {
+			r.rolling.by[service] = cmp.Or(r.rolling.by[service], p)
+		}
+	}
+	return r.rolling
 }
 
 // burning are the places whose callers report that a service's error budget burns too fast.

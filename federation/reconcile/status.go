@@ -160,7 +160,7 @@ func (v *View) HoldStatus() (out []explain.Hold) {
 		}
 	}
 	for _, service := range slices.SortedFunc(maps.Keys(v.Holds), federation.ServiceName.Compare) {
-		policy := cmp.Or(routing.Rule(policies, service, v.Exports[service]).Policy, &federation.Policy{}).ID
+		policy := cmp.Or(routing.Rule(policies, service, v.Exports[service]).ManualFailback(), &federation.Policy{}).ID
 		for _, h := range v.Holds[service] {
 			if exportedBy(v.Exports[service], h.Cluster) {
 				out = append(out, explain.Hold{
@@ -173,16 +173,15 @@ func (v *View) HoldStatus() (out []explain.Hold) {
 	return out
 }
 
-// HasManualFailback says whether the policy that decides for a service has manual failback.
+// HasManualFailback says whether a service has manual failback.
 func (v *View) HasManualFailback(service federation.ServiceName) bool {
-	ruling := routing.Rule(v.InForce(), service, v.Exports[service])
-	return ruling.Policy != nil && ruling.Policy.HoldAfter > 0 && ruling.Active == nil
+	return routing.Rule(v.InForce(), service, v.Exports[service]).ManualFailback() != nil
 }
 
-// Follows says whether the policy that decides for a service keeps it near another.
+// Follows says whether a policy keeps a service near another.
 func (v *View) Follows(service federation.ServiceName) bool {
-	ruling := routing.Rule(v.InForce(), service, v.Exports[service])
-	return ruling.Policy != nil && ruling.Active == nil && slices.ContainsFunc(ruling.Policy.Near, func(s federation.ServiceName) bool { return s != service })
+	near := routing.Rule(v.InForce(), service, v.Exports[service]).Rules().Near
+	return slices.ContainsFunc(near, func(s federation.ServiceName) bool { return s != service })
 }
 
 // authorsWarning says what the loss of a region would cost, if all registered authors are in it and

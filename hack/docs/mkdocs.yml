@@ -185,3 +185,4 @@ nav:
           - design/adr/0041-calls-start-in-rounds.md
           - design/adr/0042-a-symptom-is-shown-with-its-cause.md
           - design/adr/0043-nearness-orders-targets.md
+          - design/adr/0044-a-policy-changes-only-what-it-sets.md

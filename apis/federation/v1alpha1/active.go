@@ -33,8 +33,8 @@ type ActiveCluster struct {
 	Paused bool `json:"paused,omitempty"`
 
 	// skipDial closes a cluster that serves although this one does not answer, or fails its
-	// health check. It is for a standby that works only once it is promoted, and waives no
-	// other guard.
+	// health check, or although services that would follow it fail there. It is for a standby
+	// that works only once it is promoted, and waives no other guard.
 	// +optional
 	SkipDial bool `json:"skipDial,omitempty"`
 }

@@ -67,20 +67,17 @@ type CallingClusters struct {
 	Clusters []ClusterName `json:"clusters,omitempty"`
 }
 
-// ConditionRulesApply says that a RoutingPolicy's callers, unlisted, manual failback, near, reads and session each have their effect.
-// It does not count for Ready. True: RulesApply. False: NoEffect.
+// ConditionRulesApply says that a RoutingPolicy's callers, unlisted, manual failback, near, reads and session each have their effect, and
+// that its settings work together with those of other policies. It does not count for Ready. True: RulesApply. False: NoEffect, SettingsClash, NotInherited.
 const ConditionRulesApply = "RulesApply"
-
-// ConditionKeepsBroaderRules is present, and False with ReasonRulesDropped, while a RoutingPolicy takes a service from a broader
-// policy and lacks some of its settings. It does not count for Ready.
-const ConditionKeepsBroaderRules = "KeepsBroaderRules"
-
-// ReasonRulesDropped is the reason of ConditionKeepsBroaderRules.
-const ReasonRulesDropped = "RulesDropped"
 
 // Reasons of the condition RulesApply.
 const (
 	ReasonRulesApply = "RulesApply"
 	// ReasonNoEffect means that an entry matches no caller, that a target is headless, that nobody exports a service of near, or that a Service's selector leads past holds or near.
 	ReasonNoEffect = "NoEffect"
+	// ReasonSettingsClash means that a service takes two settings from different policies, and that one of them overrides the other.
+	ReasonSettingsClash = "SettingsClash"
+	// ReasonNotInherited means that a service takes settings from several policies, which the callers in a member with release 0.9.0 do not.
+	ReasonNotInherited = "NotInherited"
 )

@@ -8,11 +8,11 @@ import (
 // it in any member cluster; it takes effect in all of them. EffectivePolicy shows what is
 // in effect.
 //
-// Each service follows one policy: the most specific one (by name, then by label, then the
-// whole namespace, then spec.defaults of a MeshFederation). Among equally specific
-// policies, the lowest status.order wins, and the others report Accepted=False, reason
-// Conflict. The same spec in several clusters is no conflict. Residency is the exception:
-// the residency rules of every matching policy apply.
+// A service takes each setting from the most specific policy that sets it: by name, then by label,
+// then the whole namespace, then spec.defaults of a MeshFederation. If equally specific policies
+// disagree on a setting, the lowest status.order wins it, and the others report Accepted=False,
+// reason Conflict. The same spec in several clusters is no conflict. The residency rules of every
+// matching policy apply.
 //
 // If a change is not accepted, the last accepted version stays in effect.
 //
@@ -101,6 +101,15 @@ type RoutingPolicySpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	Near []NearService `json:"near,omitempty"`
+
+	// reset names up to 32 settings that keep their built-in defaults, whatever a broader policy sets,
+	// such as http.timeout, spill.floor or near. The name order stands for regions, clusters, their
+	// weights, callers and unlisted. An unknown name gives Accepted=False, and the message lists all.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=64
+	Reset []string `json:"reset,omitempty"`
 
 	// rollout applies a change of this policy in waves of clusters, and rolls it back
 	// everywhere if a gate fails. Default: a change applies in all clusters at once.
@@ -364,8 +373,8 @@ const (
 	// ReasonUnknownRegion: a region, or a cluster of a rollout's waves, is no member's; the
 	// message lists the known regions. The last good revision stays in force.
 	ReasonUnknownRegion = "UnknownRegion"
-	// ReasonConflict: an older policy that is equally narrow, named in the message, decides a
-	// service that this one speaks of, with other rules; or narrower ones decide all of them.
+	// ReasonConflict: an older policy that is equally narrow, named in the message, gives a
+	// setting of this one another value; or narrower ones override all its settings for all its services.
 	// Its residency binds all the same.
 	ReasonConflict = "Conflict"
 	// ReasonForbidden: this cluster may not author policies: spec.authority.authors of its

@@ -72,7 +72,6 @@ type RoutingRules struct {
 	// that calls fail at once. WithdrawWithQuorum demotes it, and removes it once more than
 	// half of the other clusters cannot reach it; with two clusters that equals Withdraw.
 	// +optional
-	// +kubebuilder:default=Demote
 	OnPartition PartitionPolicy `json:"onPartition,omitempty"`
 
 	// maxRecordAge is the maximum age of a cluster's health records, 10s to 168h. A cluster
@@ -116,8 +115,8 @@ type RoutingRules struct {
 	// degraded is what happens when a cluster or pod answers, but serves clearly worse than another.
 	// MoveOnFailure, the default, moves traffic only if failures rise; writes, gRPC calls and TCP
 	// connections leave a cluster only if half of them fail. Move also acts on fewer failures,
-	// slowness and unusual statuses. Report only shows the evidence. Unset, it takes Move from a
-	// broader policy or the defaults. Between clusters, the modes Advise and Manual imply Report.
+	// slowness and unusual statuses. Report only shows the evidence. Between clusters,
+	// the modes Advise and Manual imply Report.
 	// +optional
 	Degraded DegradedAction `json:"degraded,omitempty"`
 

@@ -91,6 +91,10 @@ const (
 	// `causewayctl rollout undo` sets it.
 	AnnotationRolloutUndo = GroupName + "/rollout-undo"
 
+	// AnnotationReset, on a RoutingPolicy, adds settings to spec.reset, separated by commas. It can be set before an
+	// upgrade, while the CRD still lacks that field.
+	AnnotationReset = GroupName + "/reset"
+
 	// AnnotationHoldsRequest, on a RoutingPolicy with spec.failback, has the operator list the namespace's holds in
 	// status.failback.holds, with this value. `causewayctl failback` sets it where it may not ask the operator itself.
 	AnnotationHoldsRequest = GroupName + "/holds-request"

@@ -2048,6 +2048,11 @@ func (in *RoutingPolicySpec) DeepCopyInto(out *RoutingPolicySpec) {
 		*out = make([]NearService, len(*in))
 		copy(*out, *in)
 	}
+	if in.Reset != nil {
+		in, out := &in.Reset, &out.Reset
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Rollout != nil {
 		in, out := &in.Rollout, &out.Rollout
 		*out = new(Rollout)

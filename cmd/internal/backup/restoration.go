@@ -80,6 +80,7 @@ func asPublished(o *unstructured.Unstructured, p *federation.Policy) (*unstructu
 	spec := policy.SpecOf(*p)
 	asked, invalid := policy.Wanted(p.ID.Origin, &object)
 	asked.Active = p.Active
+	asked.KeepImplicit(&p.Rules)
 	if invalid == nil && asked.Same(p.PolicyVersion) && reflect.DeepEqual(asked.Rollout, p.Rollout) {
 		object.Spec.Active = spec.Active // the rest stays in the user's own words
 	} else {

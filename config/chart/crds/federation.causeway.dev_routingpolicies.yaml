@@ -64,11 +64,11 @@ spec:
           it in any member cluster; it takes effect in all of them. EffectivePolicy shows what is
           in effect.
 
-          Each service follows one policy: the most specific one (by name, then by label, then the
-          whole namespace, then spec.defaults of a MeshFederation). Among equally specific
-          policies, the lowest status.order wins, and the others report Accepted=False, reason
-          Conflict. The same spec in several clusters is no conflict. Residency is the exception:
-          the residency rules of every matching policy apply.
+          A service takes each setting from the most specific policy that sets it: by name, then by label,
+          then the whole namespace, then spec.defaults of a MeshFederation. If equally specific policies
+          disagree on a setting, the lowest status.order wins it, and the others report Accepted=False,
+          reason Conflict. The same spec in several clusters is no conflict. The residency rules of every
+          matching policy apply.
 
           If a change is not accepted, the last accepted version stays in effect.
         properties:
@@ -136,8 +136,8 @@ spec:
                   skipDial:
                     description: |-
                       skipDial closes a cluster that serves although this one does not answer, or fails its
-                      health check. It is for a standby that works only once it is promoted, and waives no
-                      other guard.
+                      health check, or although services that would follow it fail there. It is for a standby
+                      that works only once it is promoted, and waives no other guard.
                     type: boolean
                 required:
                 - cluster
@@ -398,8 +398,8 @@ spec:
                   degraded is what happens when a cluster or pod answers, but serves clearly worse than another.
                   MoveOnFailure, the default, moves traffic only if failures rise; writes, gRPC calls and TCP
                   connections leave a cluster only if half of them fail. Move also acts on fewer failures,
-                  slowness and unusual statuses. Report only shows the evidence. Unset, it takes Move from a
-                  broader policy or the defaults. Between clusters, the modes Advise and Manual imply Report.
+                  slowness and unusual statuses. Report only shows the evidence. Between clusters,
+                  the modes Advise and Manual imply Report.
                 enum:
                 - MoveOnFailure
                 - Move
@@ -719,7 +719,6 @@ spec:
                 - message: latencyOf needs latencyP99
                   rule: '!has(self.latencyOf) || has(self.latencyP99)'
               onPartition:
-                default: Demote
                 description: |-
                   onPartition is how a calling cluster treats a cluster that it cannot reach, because the
                   link, the gateways or the whole cluster are down. A failed control plane alone does not
@@ -806,6 +805,17 @@ spec:
                 x-kubernetes-validations:
                 - message: each region may stand only once in regions
                   rule: self.all(a, self.exists_one(b, a == b))
+              reset:
+                description: |-
+                  reset names up to 32 settings that keep their built-in defaults, whatever a broader policy sets,
+                  such as http.timeout, spill.floor or near. The name order stands for regions, clusters, their
+                  weights, callers and unlisted. An unknown name gives Accepted=False, and the message lists all.
+                items:
+                  maxLength: 64
+                  type: string
+                maxItems: 32
+                type: array
+                x-kubernetes-list-type: set
               residency:
                 description: |-
                   residency restricts which clusters may call and serve the services, by their entries in

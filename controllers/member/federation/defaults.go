@@ -76,7 +76,7 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 		return finding.False(api.ReasonConflict, fmt.Sprintf(
 			"cluster %s stated other defaults first, and those apply: state the same, or remove one of the two; residency rules apply from both", winner.ID.Origin))
 	}
-	message := "in force in every member, for services that no RoutingPolicy selects"
+	message := "in force in every member, for each setting that no RoutingPolicy of a service sets"
 	if unplaced := want.Residency.UnknownPlaces(view.Locations, view.Registered()); unplaced != "" {
 		message += "; WARNING: " + unplaced
 	}

@@ -61,7 +61,7 @@ func standbyExports(ctx context.Context, kube client.Reader, self federation.Clu
 		}
 		spec := api.RoutingPolicySpec{TargetRefs: []api.LocalPolicyTargetReference{{Name: service.Name}}}
 		var today federation.PolicyVersion
-		if decides := rulingOf(saved, service).Policy; decides != nil {
+		if decides := formerDecider(rulingOf(saved, service)); decides != nil {
 			today.Rules, spec.RoutingRules = decides.Rules, rule.Spec(decides.Rules)
 		}
 		if today.Scope, today.Targets = federation.ScopeName, []federation.ServiceName{service}; !today.Places(service) {

@@ -15,6 +15,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
 	"github.com/causeway-mesh/causeway/controllers/runtime/publish"
 	"github.com/causeway-mesh/causeway/federation"
+	prediction "github.com/causeway-mesh/causeway/federation/decide/plan"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
@@ -83,18 +84,10 @@ func (c *Controller) overlapping(view *reconcile.View, p *federation.Policy) ([]
 	}).Of(p)
 }
 
-// rivals are the policies that p competes with, and the exports of its services. Those that it has overtaken count with its
-// own active cluster, so that a promotion in one of several copies is no conflict for that copy.
+// rivals are the policies that p competes with, and the exports of its services.
 func (c *Controller) rivals(view *reconcile.View, p *federation.Policy) ([]*federation.Policy, map[federation.ServiceName][]federation.Export) {
 	policies, exports := c.overlapping(view, p)
-	out := slices.DeleteFunc(slices.Clone(policies), func(o *federation.Policy) bool { return o.ID.Namespace != p.ID.Namespace })
-	for i, o := range out {
-		if o.Active.IsSet() && p.Active.Supersedes(o.Active) && slices.Equal(o.Targets, p.Targets) {
-			out[i] = new(*o)
-			out[i].Active = p.Active
-		}
-	}
-	return out, exports
+	return routing.Overtaken(p, policies), exports
 }
 
 // dialStandby refuses a promotion that would close a cluster that serves for one that does not answer, or fails its health check.
@@ -106,6 +99,7 @@ func (c *Controller) dialStandby(view *reconcile.View, policy *api.RoutingPolicy
 	// A sync may put the old spec back during the look, so its key has no generation.
 	look, key := view.Fencing().PromotionLook(want), fmt.Sprintln("promotion", policy.UID, want.Active.Cluster, want.Active.Promotion, c.deafStandbys.Load())
 	looking := len(look.Ports) > 0 && !looker.Look(key, func() federation.Look { return look })
+	followers := decideFollowers(looker, view.Fencing(), want, key)
 	switch d := c.engine.View().Fencing().DecidePromotion(want, looking); d.Action {
 	case federation.MoveWait:
 		return api.ReasonPending, fmt.Sprintf("the gateways of %s check its pods", want.Active.Cluster)
@@ -114,7 +108,38 @@ func (c *Controller) dialStandby(view *reconcile.View, policy *api.RoutingPolicy
 		return api.ReasonNotPromoted, d.Why + ": check the standby, its targetPort and its health check; if it works only once it is promoted, use --skip-dial or spec.active.skipDial" + api.NotPromotedRemedy
 	case federation.MoveProceed, federation.MoveWarn:
 	}
+	switch followers.Action {
+	case federation.MoveWait:
+		return api.ReasonPending, "the gateways check the pods of the services that would follow it"
+	case federation.MoveRefuse:
+		c.deafStandbys.Add(1)
+		return api.ReasonNotPromoted, "services that are kept near it would follow, and " + followers.Why + ": repair them; if they work only after the promotion, use --skip-dial or spec.active.skipDial" + api.NotPromotedRemedy
+	case federation.MoveProceed, federation.MoveWarn:
+	}
 	return "", ""
+}
+
+// decideFollowers judges the clusters to which a promotion would move the services that are kept near its targets, as a drain does.
+// It lets a promotion away from a cluster that is lost or failing proceed.
+func decideFollowers(looker publish.Looker, fencing reconcile.Fencing, want *federation.Policy, key string) federation.MoveDecision {
+	planned := false
+	for port, from := range fencing.ClosedBy(want) {
+		if planned = !fencing.InEmergency(from, port); !planned {
+			break
+		}
+	}
+	if !planned {
+		return federation.MoveDecision{Action: federation.MoveProceed}
+	}
+	predict := func() prediction.Plan {
+		p, _ := looker.Plan(prediction.Change{Apply: []federation.Policy{*want}}) // without a plan the destinations are unknown, which refuses nothing
+		p.Services = slices.DeleteFunc(p.Services, func(s prediction.Service) bool { return slices.Contains(want.Targets, s.Port.Service) })
+		return p
+	}
+	if !looker.Look("followers of "+key, func() federation.Look { return predict().Look() }) {
+		return federation.MoveDecision{Action: federation.MoveWait}
+	}
+	return predict().Decide(federation.MoveDrain, false)
 }
 
 // activeStatus is nil unless the published version's active cluster binds all its targets.

@@ -172,7 +172,7 @@ func (c *Controller) judgeCopy(view *reconcile.View, policy *api.RoutingPolicy, 
 		want.Active.Halted = want.Active.Paused && p.Active.Halted
 		others, exports := c.rivals(view, &p.Policy)
 		switch winner := standing.Among(others, exports, &p.Policy).Winner; {
-		case invalid != nil || !p.Same(want.PolicyVersion) || !reflect.DeepEqual(p.Rollout, want.Rollout) || p.Undo != 0:
+		case invalid != nil || !p.Same(asPublishedBy(view, want.PolicyVersion, &p.Policy)) || !reflect.DeepEqual(p.Rollout, want.Rollout) || p.Undo != 0:
 			why = fmt.Sprintf("%s, and this copy differs from the RoutingPolicy %s/%s of cluster %s", view.NotAnAuthor(), p.ID.Namespace, p.ID.Name, p.ID.Origin)
 		case winner != nil:
 			why = fmt.Sprintf("%s, and the policy %s overrides this copy's original in cluster %s", view.NotAnAuthor(), winner.ID, p.ID.Origin)
@@ -281,6 +281,7 @@ type proposal struct {
 // SpecOf is the inverse of Wanted for one version of a policy. It has no rollout plan.
 func SpecOf(p federation.Policy) api.RoutingPolicySpec {
 	spec := api.RoutingPolicySpec{RoutingRules: rule.Spec(p.Rules), Active: activeSpec(p.Active), Failback: failbackSpec(&p), Near: nearSpec(&p)}
+	writeReset(&spec, &p.Rules)
 	for _, t := range p.Targets {
 		spec.TargetRefs = append(spec.TargetRefs, api.LocalPolicyTargetReference{Name: t.Name})
 	}

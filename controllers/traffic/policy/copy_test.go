@@ -66,6 +66,7 @@ func TestAPolicyThatIsMerelyNotInForceIsReady(t *testing.T) {
 		db       = "targetRefs: [{name: db}], "
 		all      = "targetSelector: {}, "
 		changed  = "maxRecordAge: 5m, "
+		aged     = "maxRecordAge: 1m, "
 		resident = "regions: [us-east], residency: {allowedRegions: [us-east]}, "
 		fenced   = "active: {cluster: us-east, promotion: 1}, "
 	)
@@ -76,9 +77,9 @@ func TestAPolicyThatIsMerelyNotInForceIsReady(t *testing.T) {
 		inAuthor, inMember bool
 	}{
 		"a canary":                       {"db", db, db + changed, true, true},
-		"an overridden default":          {"other", db, all + changed, true, true},
-		"a default with a new residency": {"other", db, all + changed + resident, true, false},
-		"a conflict":                     {"other", db, db + changed, false, false},
+		"an overridden default":          {"other", db + aged, all + changed, true, true},
+		"a default with a new residency": {"other", db + aged + "regions: [us-west]", all + changed + resident, true, false},
+		"a conflict":                     {"other", db + aged, db + changed, false, false},
 		"an unknown region":              {"db", db, db + "regions: [mars]", false, false},
 		"an unknown cluster":             {"db", db, db + "clusters: [mars]", false, false},
 		"the same residency":             {"db", db + resident, db + changed + resident, true, true},

@@ -16,7 +16,6 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/runtime/publish"
 	"github.com/causeway-mesh/causeway/federation"
 	prediction "github.com/causeway-mesh/causeway/federation/decide/plan"
-	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
@@ -117,27 +116,4 @@ func (c *Controller) decideRelease(policy *api.RoutingPolicy, raised federation.
 		p, _ = looker.Plan(change) // without a plan the destinations are unknown, which refuses nothing
 	}
 	return p.Decide(federation.MoveRelease, looking)
-}
-
-// warnIneffective sets the condition RulesApply, which warns about rules that have no effect.
-func warnIneffective(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) {
-	list := &policy.Status.Conditions
-	switch warning := strings.Join(append(routing.Ineffective(want, view.Registered(), view.Exports), pastHolds(view, want)...), "; "); {
-	case !want.NeedsMoves() && !want.HTTP.NeedsSessions() && len(want.Near) == 0:
-		meta.RemoveStatusCondition(list, api.ConditionRulesApply)
-	case warning == "":
-		condition.True(list, api.ConditionRulesApply, api.ReasonRulesApply, "each of these rules has an effect", policy.Generation)
-	default:
-		condition.False(list, api.ConditionRulesApply, api.ReasonNoEffect, warning, policy.Generation)
-	}
-}
-
-// warnDropped keeps the condition KeepsBroaderRules while the policy makes a service lose settings.
-func (c *Controller) warnDropped(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) {
-	policies, exports := c.overlapping(view, want)
-	if drops := routing.Dropped(want, policies, exports); len(drops) > 0 {
-		condition.False(&policy.Status.Conditions, api.ConditionKeepsBroaderRules, api.ReasonRulesDropped, strings.Join(drops, "; "), policy.Generation)
-	} else {
-		meta.RemoveStatusCondition(&policy.Status.Conditions, api.ConditionKeepsBroaderRules)
-	}
 }

@@ -56,10 +56,10 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	if have != nil {
 		stored = &have.Policy
 		note(status, have.Policy)
+		want.KeepImplicit(&have.Rules)
 	}
 	if view.StoreSynced {
-		warnIneffective(view, policy, &want)
-		c.warnDropped(view, policy, &want)
+		c.warnIneffective(view, policy, want)
 	}
 	if have != nil || view.StoreSynced {
 		show(status, have)
@@ -324,11 +324,12 @@ func Wanted(self federation.ClusterName, policy *api.RoutingPolicy) (federation.
 			p.Scope, p.Labels = federation.ScopeNamespace, nil
 		}
 	}
-	var faults [3]error
+	var faults [4]error
 	p.Rules, faults[0] = rule.Of(policy.Spec.RoutingRules)
 	p.Active = activeOf(policy.Spec.Active)
 	p.Near = nearOf(policy.Namespace, policy.Spec.Near)
 	p.HoldAfter, p.Release = failbackOf(policy.Spec.Failback)
+	p.Reset, faults[3] = resetOf(policy, &p.Rules)
 	if a := policy.Spec.Active; a != nil && a.Promotion < 0 { // how package lenient reads one that overflows
 		faults[2] = fmt.Errorf("spec.active.promotion must lie between 1 and %d: choose the next number", federation.MaxPromotion)
 	}
@@ -376,6 +377,9 @@ func conflict(among standing.Contest, p federation.Policy) string {
 	case among.Narrower:
 		return fmt.Sprintf("more specific policies override it for all its targets, such as %s for ServiceImport %q; its residency rules still apply",
 			winner.ID, among.Lost[0].Name)
+	case len(among.Settings) > 0:
+		return fmt.Sprintf("ServiceImport %q takes %s from the older policy %s (order %d, this one has %d): remove it from one of the two; the other settings of this policy apply",
+			among.Lost[0].Name, federation.Abridge(among.Settings, ", ", len(among.Settings)), winner.ID, winner.Order, p.Order)
 	default:
 		return fmt.Sprintf("ServiceImport %q follows the older policy %s (order %d, this one has %d): change that one, or delete one of the two; `causewayctl policy delete` deletes another author's",
 			among.Lost[0].Name, winner.ID, winner.Order, p.Order)

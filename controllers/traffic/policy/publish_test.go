@@ -104,6 +104,8 @@ func TestEarlierPolicyWinsAndIsNamed(t *testing.T) {
 		t.Error("the default is a conflict with itself")
 	}
 	other := same
+	first.OnPartition, first.MaxRecordAge = federation.PartitionKeep, time.Hour
+	v.Policies[0] = hold(first)
 	if other.OnPartition = federation.PartitionWithdraw; against(v, other) == "" {
 		t.Error("another onPartition is no conflict")
 	}
@@ -115,7 +117,7 @@ func TestEarlierPolicyWinsAndIsNamed(t *testing.T) {
 
 func TestPartitionRulesArePublished(t *testing.T) {
 	p := &api.RoutingPolicy{}
-	if got := want(p); got.OnPartition != federation.PartitionDemote || got.MaxRecordAge != 0 {
+	if got := want(p); got.Sets(federation.SettingOnPartition) || got.MaxRecordAge != 0 {
 		t.Errorf("an object from before the fields: %+v", got)
 	}
 	p.Spec.OnPartition, p.Spec.MaxRecordAge = api.PartitionWithdrawWithQuorum, &metav1.Duration{Duration: time.Minute}

@@ -38,6 +38,9 @@ func (c *Controller) publishAndSummarize(ctx context.Context, view *reconcile.Vi
 func (c *Controller) merelyNotInForce(view *reconcile.View, policy *api.RoutingPolicy) bool {
 	status := &policy.Status
 	want, invalid := Wanted(view.Self, policy)
+	if have := published(view, want.ID); have != nil {
+		want.KeepImplicit(&have.Rules)
+	}
 	switch {
 	case invalid != nil:
 		return false
@@ -55,20 +58,21 @@ func (c *Controller) merelyNotInForce(view *reconcile.View, policy *api.RoutingP
 
 func isOpen(active *api.ActiveStatus) bool { return active != nil && active.Phase == api.ActiveOpen }
 
-// contradicted reports whether p loses a target to an equally specific policy of another name.
+// contradicted reports whether p loses a setting to an equally specific policy of another name.
 func (c *Controller) contradicted(view *reconcile.View, p *federation.Policy) bool {
 	others, exports := c.rivals(view, p)
-	among := standing.Among(others, exports, p)
-	return !among.Narrower && slices.ContainsFunc(among.Lost, func(service federation.ServiceName) bool {
-		winner := routing.Rule(others, service, view.Exports[service]).Policy
-		return winner != nil && winner.ID.Name != p.ID.Name
-	})
+	for _, ruling := range routing.Rulings(p, others, exports) {
+		if rival := ruling.Contest(p).Rival; rival != nil && rival.ID.Name != p.ID.Name {
+			return true
+		}
+	}
+	return false
 }
 
 // undone reports whether an author has published the version that a copy asks for, and has undone it.
 func undone(view *reconcile.View, want *federation.Policy) bool {
 	return slices.ContainsFunc(newest(view, want.ID.Namespace), func(p *federation.Policy) bool {
-		return p.ID.Name == want.ID.Name && p.Undo != 0 && p.Same(want.PolicyVersion)
+		return p.ID.Name == want.ID.Name && p.Undo != 0 && p.Same(asPublishedBy(view, want.PolicyVersion, p))
 	})
 }
 

@@ -28,7 +28,7 @@ import (
 func Of(spec api.RoutingRules) (federation.Rules, error) {
 	r := federation.Rules{
 		Regions:         texts[federation.Region](spec.Regions),
-		OnPartition:     federation.PartitionPolicy(spec.OnPartition).Or(), // an object from before the field has none
+		OnPartition:     federation.PartitionPolicy(spec.OnPartition),
 		MaxRecordAge:    duration(spec.MaxRecordAge),
 		MaxAddedLatency: duration(spec.MaxAddedLatency),
 		BeyondLatency:   federation.BeyondLatency(spec.BeyondLatency),

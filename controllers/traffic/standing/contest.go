@@ -1,7 +1,6 @@
 package standing
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,19 +11,21 @@ import (
 
 // Contest is how a policy stands among the others.
 type Contest struct {
-	// Winner stands against it: it is equally narrow and older, and decides the Lost services
-	// with other rules. Or it is one of those that are Narrower, which decide all of its
+	// Winner stands against it: it is equally narrow and older, and gives settings of the Lost services
+	// other values. Or it is one of those that are Narrower, which override all its settings for all its
 	// services. Nil is none.
 	Winner   *federation.Policy
 	Lost     []federation.ServiceName
 	Narrower bool
-	// except are services that narrower policies decide, while it decides others.
+	// Settings are those that an equally narrow Winner sets otherwise; none if Winner is another cluster's copy.
+	Settings []federation.Setting
+	// except are the services for which narrower policies override a setting.
 	except []exception
 }
 
 type exception struct {
 	service federation.ServiceName
-	by      federation.PolicyID
+	by      *federation.Policy
 }
 
 // Among compares p, whose Order is known, with all policies, by Order, the way that routing
@@ -33,66 +34,33 @@ func Among(policies []*federation.Policy, exports map[federation.ServiceName][]f
 	if p.OnlyResidency() {
 		return Contest{} // it binds whoever decides
 	}
-	rivals := []*federation.Policy{p}
-	for _, o := range policies {
-		if o.ID != p.ID && o.ID.Namespace == p.ID.Namespace && (p.Scope != federation.ScopeFederation || o.Scope == p.Scope) {
-			rivals = append(rivals, o)
+	if p.Scope == federation.ScopeFederation { // what narrower ones override is not worth a list
+		i := slices.IndexFunc(policies, func(o *federation.Policy) bool { return o.Scope == p.Scope && o.Order < p.Order })
+		if i < 0 || policies[i].SameRules(p.Rules) {
+			return Contest{}
 		}
+		return Contest{Winner: policies[i]}
 	}
-	slices.SortStableFunc(rivals, func(a, b *federation.Policy) int { return cmp.Compare(a.Order, b.Order) })
-	if p.Scope == federation.ScopeFederation { // what narrower ones decide is not worth a list
-		return against(rivals[0], p)
-	}
-	return contest(rivals, exports, p)
-}
-
-// against is one policy's contest with the oldest of those that speak of the same.
-func against(oldest *federation.Policy, p *federation.Policy) Contest {
-	if oldest.ID == p.ID || oldest.SameRules(p.Rules) {
-		return Contest{}
-	}
-	return Contest{Winner: oldest}
-}
-
-func contest(rivals []*federation.Policy, exports map[federation.ServiceName][]federation.Export, p *federation.Policy) Contest {
 	var out Contest
-	decides := 0
-	for _, svc := range reached(exports, p) {
-		switch by := routing.Rule(rivals, svc, exports[svc]).Policy; {
-		case by == nil || by.ID == p.ID || by.SameRules(p.Rules):
-			decides++
-		case by.Scope == p.Scope:
-			if out.Winner == nil {
-				out.Winner = by
-			}
+	applies := false
+	for svc, ruling := range routing.Rulings(p, policies, exports) {
+		c := ruling.Contest(p)
+		applies = applies || c.Applies
+		switch {
+		case c.Rival != nil && out.Winner == nil:
+			out.Winner, out.Settings, out.Lost = c.Rival, c.Lost, append(out.Lost, svc)
+		case c.Rival != nil:
 			out.Lost = append(out.Lost, svc)
-		default:
-			out.except = append(out.except, exception{svc, by.ID})
+		case c.Narrower != nil:
+			out.except = append(out.except, exception{svc, c.Narrower})
 		}
 	}
-	if out.Winner == nil && decides == 0 && len(out.except) > 0 {
-		first := slices.IndexFunc(rivals, func(r *federation.Policy) bool { return r.ID == out.except[0].by })
-		out.Winner, out.Narrower = rivals[first], true
+	if out.Winner == nil && !applies && len(out.except) > 0 {
+		out.Winner, out.Narrower = out.except[0].by, true
 		for _, e := range out.except {
 			out.Lost = append(out.Lost, e.service)
 		}
 	}
-	return out
-}
-
-// reached are the services that p speaks of, sorted unless it names them.
-func reached(exports map[federation.ServiceName][]federation.Export, p *federation.Policy) []federation.ServiceName {
-	if p.Scope == federation.ScopeName {
-		return p.Targets
-	}
-	var out []federation.ServiceName
-	alone := []*federation.Policy{p}
-	for svc, all := range exports {
-		if svc.Namespace == p.ID.Namespace && routing.Rule(alone, svc, all).Policy != nil {
-			out = append(out, svc)
-		}
-	}
-	slices.SortFunc(out, federation.ServiceName.Compare)
 	return out
 }
 
@@ -106,9 +74,9 @@ func (c Contest) Exceptions() string {
 	}
 	var parts []string
 	for _, e := range c.except {
-		parts = append(parts, fmt.Sprintf("%s (%s)", e.service.Name, e.by))
+		parts = append(parts, fmt.Sprintf("%s (%s)", e.service.Name, e.by.ID))
 	}
-	return "; more specific policies override it for " + federation.Abridge(parts, ", ", shownExceptions)
+	return "; more specific policies override settings of it for " + federation.Abridge(parts, ", ", shownExceptions)
 }
 
 // maxRules is what the API admits.

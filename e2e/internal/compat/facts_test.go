@@ -84,7 +84,7 @@ func (f facts) addFields(path string, v reflect.Value) {
 	for field, value := range v.Fields() {
 		if field.IsExported() {
 			opaque = false
-			f.add(path+"."+field.Name, value)
+			f.add(strings.TrimSuffix(path+"."+field.Name, ".CallSettings"), value) // releases had its fields in its place
 		}
 	}
 	if opaque { // such as a netip.Addr

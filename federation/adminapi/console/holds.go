@@ -39,7 +39,7 @@ func (t *timeline) holdEvents(v *reconcile.View) (out []event) {
 }
 
 func howReleased(v *reconcile.View, service federation.ServiceName, h federation.Hold) string {
-	if p := routing.Rule(v.InForce(), service, v.Exports[service]).Policy; p != nil && p.HoldAfter > 0 && p.Release > h.Release {
+	if p := routing.Rule(v.InForce(), service, v.Exports[service]).ManualFailback(); p != nil && p.Release > h.Release {
 		return fmt.Sprintf("by release %d of the policy %s", p.Release, h.Policy)
 	}
 	return "its policy or its export has changed"

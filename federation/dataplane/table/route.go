@@ -44,28 +44,20 @@ type Route struct {
 	// Shed is the part of new connections, in thousandths, that is refused because no
 	// target has capacity for it.
 	Shed uint16
-	// Priority is the class by which its connections share bandwidth; empty is Normal.
-	Priority federation.Priority
+	// CallSettings has an empty Priority for Normal, and an empty HTTP unless AppProtocol promises HTTP.
+	federation.CallSettings
 	// Residencies apply to the targets, and to this cluster as the caller; see Table.Permits.
 	Residencies []BoundResidency
 	// Promise is the objective for the p99 of the time until an endpoint accepts a connection; 0 is
 	// none. Gateways count the connections that take longer, but do not route by it.
 	Promise time.Duration
-	// HTTP holds the timeouts and retries of requests, where AppProtocol promises HTTP.
-	HTTP federation.HTTPPolicy `json:",omitzero"`
 	// HTTPRules, unless empty, choose for each request the imported port whose route it takes. They are in the
 	// order of precedence, and a request that matches none gets status 404.
 	HTTPRules []httprule.Rule `json:",omitempty"`
-	// SilenceTimeout is how long open connections outlive a path that is down; 0 is the gateway's default.
-	SilenceTimeout time.Duration `json:",omitempty"`
 	// Fence names the only cluster that may be called; see Table.PermitsTarget.
 	Fence Fence `json:",omitzero"`
 	// Degraded says when gateways move calls away from a target that serves worse than another.
 	Degraded federation.DegradedPolicy `json:",omitzero"`
-	// FailureCodes are further HTTP statuses that count as failures in that comparison.
-	FailureCodes []int `json:",omitempty"`
-	// ConnectionDrain is the policy's.
-	ConnectionDrain federation.ConnectionDrain `json:",omitempty"`
 }
 
 // Equal says whether two routes differ in nothing.
@@ -98,11 +90,8 @@ func (r *Route) sameRestrictions(o *Route) bool {
 
 // sameCallHandling compares the settings that apply to a call whatever its target is.
 func (r *Route) sameCallHandling(o *Route) bool {
-	return r.Priority == o.Priority &&
+	return r.CallSettings.Equal(&o.CallSettings) &&
 		r.Promise == o.Promise &&
-		r.SilenceTimeout == o.SilenceTimeout &&
-		r.ConnectionDrain == o.ConnectionDrain &&
-		r.HTTP.Equal(o.HTTP) &&
 		httprule.Equal(r.HTTPRules, o.HTTPRules)
 }
 
@@ -113,7 +102,6 @@ func (r *Route) sameBalancing(o *Route) bool {
 		r.Shed == o.Shed &&
 		r.Unsettled == o.Unsettled &&
 		r.Degraded == o.Degraded &&
-		slices.Equal(r.FailureCodes, o.FailureCodes) &&
 		slices.EqualFunc(r.Tiers, o.Tiers, func(a, b Tier) bool { return a.Region == b.Region && slices.Equal(a.Targets, b.Targets) })
 }
 

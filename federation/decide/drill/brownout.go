@@ -45,11 +45,11 @@ func hopeless(f routing.Fleet, s federation.DrillSpec) Finding {
 		if !hit || !s.Target.Covers(service) {
 			continue
 		}
-		ruling := routing.Rule(in.Policies, service, exports)
-		if why := pinned(ruling.Policy, exports); why != "" {
+		rules := routing.Rule(in.Policies, service, exports).Rules()
+		if why := pinned(&rules, exports); why != "" {
 			return Finding{ReasonOutOfReach, fmt.Sprintf("the calls of %s would %s for the whole drill, because %s: choose another service with target.service", service, fate, why)}
 		}
-		if why := missingSetting(ruling.Rules(), s.Fault, exports[0].Ports); why != "" {
+		if why := missingSetting(rules, s.Fault, exports[0].Ports); why != "" {
 			return Finding{ReasonOutOfReach, fmt.Sprintf("the calls of %s would %s for the whole drill, because %s", service, fate, why)}
 		}
 	}
@@ -74,19 +74,17 @@ func missingSetting(rules federation.Rules, f federation.Fault, ports []federati
 	return ""
 }
 
-// leavesWithCookie says whether a session cookie takes the place of ClientIP affinity on all ports of a service. p may be nil.
-func leavesWithCookie(p *federation.Policy, exports []federation.Export) bool {
-	return p != nil && p.HTTP.Session.Cookie != "" &&
+// leavesWithCookie says whether a session cookie takes the place of ClientIP affinity on all ports of a service.
+func leavesWithCookie(p *federation.Rules, exports []federation.Export) bool {
+	return p.HTTP.Session.Cookie != "" &&
 		!slices.ContainsFunc(exports[0].Ports, func(port federation.ExportedPort) bool { return !federation.IsHTTP(port.AppProtocol) })
 }
 
-// pinned says why gateways do not leave a degraded cluster of a service, or returns "". p may be nil.
-func pinned(p *federation.Policy, exports []federation.Export) string {
+// pinned says why gateways do not leave a degraded cluster of a service, or returns "".
+func pinned(p *federation.Rules, exports []federation.Export) string {
 	switch {
 	case federation.HasAffinity(exports) && !leavesWithCookie(p, exports):
 		return "it has session affinity"
-	case p == nil:
-		return ""
 	case p.Degraded == federation.DegradedReport:
 		return "its policy has degraded: Report"
 	case p.Mode == federation.ModeAdvise || p.Mode == federation.ModeManual:

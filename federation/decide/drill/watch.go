@@ -149,11 +149,8 @@ func restored(all map[reader]federation.DrillReading) bool {
 func (c change) homeward(w watch) time.Duration {
 	longest, in := time.Duration(0), c.in.World.Inputs
 	for at := range w.readings {
-		spill := routing.DefaultSpill
-		if p := routing.Rule(in.Policies, at.service.Service, in.Exports[at.service.Service]).Policy; p != nil {
-			spill.Dwell, spill.Ramp = cmp.Or(p.Spill.Dwell, spill.Dwell), cmp.Or(p.Spill.Ramp, spill.Ramp)
-		}
-		longest = max(longest, spill.Dwell+spill.Ramp)
+		spill := routing.Rule(in.Policies, at.service.Service, in.Exports[at.service.Service]).Rules().Spill
+		longest = max(longest, cmp.Or(spill.Dwell, routing.DefaultSpill.Dwell)+cmp.Or(spill.Ramp, routing.DefaultSpill.Ramp))
 	}
 	if s := c.run.DrillSpec; s.AtPods() || s.Target.ByService() {
 		longest = max(longest, degradedReturn)

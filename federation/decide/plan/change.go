@@ -78,8 +78,8 @@ type Outcome struct {
 	Action Action
 	// Why says why it is Refused; empty otherwise.
 	Why string
-	// Loses are its targets that an older policy with other rules keeps, Overrides those
-	// that it takes from a newer one, both of the same scope. That the narrower scope decides
+	// Loses are its targets that an older policy gives other values, Overrides those
+	// for which it overrides a newer one, both of the same scope. That the narrower scope decides
 	// is no contest.
 	Loses, Overrides []Contest
 	// Unexported are its targets that no cluster exports.
@@ -90,8 +90,6 @@ type Outcome struct {
 	Waves []Wave
 	// Ineffective says where its rules would do nothing.
 	Ineffective []string
-	// Drops says which settings of broader policies its services would lose.
-	Drops []string
 	// Releases are the holds that it would end, such as "shop/cart in us-east".
 	Releases []string
 }
@@ -102,6 +100,8 @@ type Contest struct {
 	// Other is the policy on the other side, with its place in the order.
 	Other federation.PolicyID
 	Order uint64
+	// Settings are those that the two disagree on; none if one is another cluster's copy of the other.
+	Settings []federation.Setting
 }
 
 // draft is a change with its outcomes, ready to be laid over any cluster's policies.
@@ -131,6 +131,9 @@ func (a atlas) settle(c Change) draft {
 	}
 	for _, p := range c.Apply {
 		old := find(a.Published, p.ID)
+		if old != nil {
+			p.KeepImplicit(&old.Rules)
+		}
 		a.fences().Place(&p)
 		o := Outcome{Policy: p.ID, Why: a.fault(p), Unexported: a.unexported(p), Unplaced: p.Residency.UnknownPlaces(a.Locations, maps.Values(a.Inputs.Members)), Waves: a.waves(p.Rollout)}
 		switch {
@@ -212,26 +215,27 @@ func (d *draft) over(policies []*federation.Policy) []*federation.Policy {
 func (d *draft) contest(a atlas) {
 	before, exports := a.Published, a.Inputs.Exports
 	after := d.over(before)
+	earlier, later := routing.NewOverlaps(before, exports), routing.NewOverlaps(after, exports)
 	for i := range d.outcomes {
 		o := &d.outcomes[i]
 		p := find(after, o.Policy)
 		if p == nil || o.Action == Refused || p.OnlyResidency() {
 			continue
 		}
-		o.Drops = routing.Dropped(p, after, exports)
-		for _, t := range a.reached(p.ID, p.PolicyVersion) {
-			winner, had := routing.Rule(after, t, exports[t]).Policy, routing.Rule(before, t, exports[t]).Policy
-			if winner == nil { // only its residency binds there
-				continue
+		former, _ := earlier.Of(p)
+		policies, reached := later.Of(p)
+		for t, ruling := range routing.Rulings(p, policies, reached) {
+			o.Ineffective = append(o.Ineffective, ruling.Clashes(t, p.ID)...)
+			if c := ruling.Contest(p); c.Rival != nil {
+				o.Loses = append(o.Loses, Contest{t, c.Rival.ID, c.Rival.Order, c.Lost})
 			}
-			if winner.ID != p.ID {
-				if !winner.SameRules(p.Rules) && winner.Scope == p.Scope {
-					o.Loses = append(o.Loses, Contest{t, winner.ID, winner.Order})
+			for _, other := range policies {
+				if other.Scope != p.Scope || other.Order <= p.Order || !routing.Speaks(other, t, exports[t]) {
+					continue
 				}
-				continue
-			}
-			if had != nil && had.ID != p.ID && had.Scope == p.Scope && find(after, had.ID) != nil && !had.SameRules(p.Rules) {
-				o.Overrides = append(o.Overrides, Contest{t, had.ID, had.Order})
+				if c := ruling.Contest(other); c.Rival == p && routing.Rule(former, t, exports[t]).Contest(other).Rival == nil {
+					o.Overrides = append(o.Overrides, Contest{t, other.ID, other.Order, c.Lost})
+				}
 			}
 		}
 	}

@@ -78,9 +78,10 @@ type Consumer struct {
 
 // Side is a route at one time.
 type Side struct {
-	// Rule is as in routing.Decision; Rules are what it asks, zero without a policy.
-	Rule  string
-	Rules federation.Rules
+	// Rule is as in routing.Decision; Rules are the settings in force, and Ruling says where each comes from.
+	Rule   string
+	Ruling routing.Ruling
+	Rules  federation.Rules
 	// Entry is that of the policy's callers whose order Rules has.
 	Entry federation.Entry
 	// Residencies bind whoever decides, each once.
@@ -278,7 +279,7 @@ func (a atlas) sides(result routing.Outlook, policies []*federation.Policy) map[
 		if decision.Denied() {
 			continue // not imported
 		}
-		s := Side{Rule: decision.Rule, Active: decision.Fence.Active, Tiers: result.Table.Routes[port].Tiers, AppProtocol: decision.AppProtocol}
+		s := Side{Rule: decision.Rule, Ruling: decision.Ruling, Active: decision.Fence.Active, Tiers: result.Table.Routes[port].Tiers, AppProtocol: decision.AppProtocol}
 		s.Rules, s.Residencies = rulesOf(policies, port.Service, a.Inputs.Exports[port.Service])
 		s.Entry = decision.Entry
 		s.Rules.Resolve(s.Entry)
@@ -311,7 +312,7 @@ type account struct {
 
 func (t *account) add(c Consumer) {
 	t.before, t.after = append(t.before, c.Before.Shares), append(t.after, c.After.Shares)
-	if c.homeless() || !slices.Equal(c.Before.Held, c.After.Held) || !c.Before.Rules.Identical(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
+	if c.homeless() || !slices.Equal(c.Before.Held, c.After.Held) || !c.Before.Rules.SameRules(c.After.Rules) || !reflect.DeepEqual(c.Before.Residencies, c.After.Residencies) || !reflect.DeepEqual(c.Before.Tiers, c.After.Tiers) {
 		t.Consumers = append(t.Consumers, c)
 	}
 }
@@ -339,20 +340,17 @@ func (a atlas) ruledAnew(svc federation.ServiceName, d draft) bool {
 		exports := a.Inputs.Exports[svc]
 		had, bound := rulesOf(before, svc, exports)
 		gets, binds := rulesOf(d.over(before), svc, exports)
-		if !had.Identical(gets) || !reflect.DeepEqual(bound, binds) {
+		if !had.SameRules(gets) || !reflect.DeepEqual(bound, binds) {
 			return true
 		}
 	}
 	return false
 }
 
-// rulesOf are the rules of who decides, and all residencies that bind.
+// rulesOf are the settings in force, and all residencies that bind.
 func rulesOf(policies []*federation.Policy, svc federation.ServiceName, exports []federation.Export) (rules federation.Rules, bound []federation.Residency) {
 	ruling := routing.Rule(policies, svc, exports)
 	rules = ruling.Rules()
-	if ruling.Active != nil {
-		rules.Active = ruling.Active.Active
-	}
 	for _, r := range ruling.Residencies {
 		if !slices.ContainsFunc(bound, func(o federation.Residency) bool { return reflect.DeepEqual(o, r.Residency) }) {
 			bound = append(bound, r.Residency)

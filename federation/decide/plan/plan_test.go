@@ -120,7 +120,7 @@ func TestPublishedPolicyKeepsItsPlaceAndANewOneComesLast(t *testing.T) {
 		t.Errorf("a change of the older policy: %v, %+v", got, p.Policies)
 	}
 	p = mustMake(t, w, apply(policy("third", 0, "us-west")))
-	want := []plan.Contest{{Target: checkout, Other: older.ID, Order: 3}}
+	want := []plan.Contest{{Target: checkout, Other: older.ID, Order: 3, Settings: []federation.Setting{federation.SettingOrder}}}
 	if d := cmp.Diff(want, p.Policies[0].Loses); d != "" || p.Changes() {
 		t.Errorf("changes %t\n%s", p.Changes(), d)
 	}
@@ -134,7 +134,7 @@ func TestOlderPolicyThatBeginsToSpeakOfATargetNamesTheOneItOverrides(t *testing.
 	older.Targets = []federation.ServiceName{cart}
 	changed := policy("older", 0, "us-east")
 	p := mustMake(t, world(older, newer), apply(changed))
-	if d := cmp.Diff([]plan.Contest{{Target: checkout, Other: newer.ID, Order: 5}}, p.Policies[0].Overrides); d != "" {
+	if d := cmp.Diff([]plan.Contest{{Target: checkout, Other: newer.ID, Order: 5, Settings: []federation.Setting{federation.SettingOrder}}}, p.Policies[0].Overrides); d != "" {
 		t.Error(d)
 	}
 	newer.ID.Origin = "us-east"

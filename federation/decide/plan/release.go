@@ -18,10 +18,9 @@ func (d *draft) release(a atlas, p *federation.Policy, o *Outcome) {
 	after := d.over(a.Published)
 	d.holds = maps.Clone(d.holds)
 	for _, service := range a.reached(p.ID, p.PolicyVersion) {
-		decider := routing.Rule(after, service, a.Inputs.Exports[service]).Policy
-		automatic := decider == nil || decider.HoldAfter == 0
+		decider := routing.Rule(after, service, a.Inputs.Exports[service]).ManualFailback()
 		d.holds[service] = slices.DeleteFunc(slices.Clone(d.holds[service]), func(h federation.Hold) bool {
-			ends := automatic || decider.ID.Name == p.ID.Name && p.Release > h.Release
+			ends := decider == nil || decider.ID.Name == p.ID.Name && p.Release > h.Release
 			if ends {
 				o.Releases, d.services[service] = append(o.Releases, fmt.Sprintf("%s in %s", service, h.Cluster)), true
 			}

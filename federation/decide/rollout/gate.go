@@ -111,10 +111,10 @@ func (c change) judge(w *watch) (failure, bool) {
 
 // services are those that the gates look at.
 func (c change) services() []federation.ServiceName {
-	if c.p.Scope == federation.ScopeName {
-		return c.p.Targets
+	if reached, known := c.in.Reached[c.p.ID]; known {
+		return reached
 	}
-	return c.in.Reached[c.p.ID]
+	return c.p.Targets
 }
 
 // quantities are those that the plan bounds.

@@ -17,8 +17,7 @@ type Inputs struct {
 	// Exports are all exports, by service, sorted by Order. A list that has changed is another
 	// one, and so is a policy: see Router.
 	Exports map[federation.ServiceName][]federation.Export
-	// Policies are those in force, sorted by Order: the first that targets a
-	// service decides.
+	// Policies are those in force, sorted by Order. See Rule.
 	Policies []*federation.Policy
 	// Health is what owners said; our own cluster's records are in it too.
 	Health map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord
@@ -174,25 +173,24 @@ func restricted(in *Inputs) bool {
 }
 
 func route(in *Inputs, d *Decision, egress EgressPort) table.Route {
-	priority := d.Priority
-	if priority == federation.PriorityNormal {
-		priority = ""
+	calls := d.CallSettings
+	if calls.Priority == federation.PriorityNormal {
+		calls.Priority = ""
 	}
 	tcp := d.Port.Protocol == ""
 	if !tcp {
 		egress.AppProtocol = ""
 	}
-	var http federation.HTTPPolicy
-	if federation.IsHTTP(egress.AppProtocol) {
-		http = d.HTTP
+	if !federation.IsHTTP(egress.AppProtocol) {
+		calls.HTTP = federation.HTTPPolicy{}
 	}
 	return table.Route{
-		Promise: d.Objectives.LatencyP99, Priority: priority, Affinity: federation.HasAffinity(in.Exports[d.Port.Service]),
-		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol, HTTP: http, SilenceTimeout: d.SilenceTimeout,
+		Promise: d.Objectives.LatencyP99, CallSettings: calls, Affinity: federation.HasAffinity(in.Exports[d.Port.Service]),
+		Port: d.Port, EgressPort: egress.Port, AppProtocol: egress.AppProtocol,
 		EarlyData: tcp && earlyData(in.Exports[d.Port.Service]), Tiers: d.tiers(), Rule: d.Rule,
 		Fence: d.Fence, Shed: d.Shed, Residencies: d.Residencies, Forbidden: d.forbidden(), NeedsCallers: needsCallers(in.Self, in.Exports[d.Port.Service]...),
 		Unsettled: d.Moving || d.Waiting && d.Mode == federation.ModeAutomatic,
-		Degraded:  d.degradedPolicy(), FailureCodes: d.FailureCodes, ConnectionDrain: d.ConnectionDrain,
+		Degraded:  d.degradedPolicy(),
 	}
 }
 
@@ -218,4 +216,12 @@ func earlyData(exports []federation.Export) bool {
 		}
 	}
 	return len(exports) > 0
+}
+
+// podPolicy is what rules say about ejecting pods.
+func podPolicy(r *federation.Rules) table.PodPolicy {
+	if r.Degraded == federation.DegradedMove || r.Degraded == federation.DegradedReport {
+		return table.PodPolicy{Action: r.Degraded}
+	}
+	return table.PodPolicy{LatencyP99: r.Objectives.LatencyP99, FailureCodes: r.FailureCodes}
 }

@@ -47,30 +47,23 @@ const (
 type Decision struct {
 	Port     federation.ServicePort
 	Consumer federation.ClusterName
-	// Rule is the policy that ordered the candidates, or RuleDefault.
+	// Rule is the ruling's Primary policy, or RuleDefault.
 	Rule   string
 	Policy federation.PolicyID // zero without a policy
-	// OnPartition, MaxRecordAge, MaxAddedLatency, Mode, Priority, Spill and Objectives are the policy's,
-	// with the defaults in the place of what it leaves out.
+	// Ruling says which policy each setting comes from.
+	Ruling Ruling `json:"-"`
+	// The settings in force have the defaults in the place of what no policy sets. Drains may have changed Spill and ConnectionDrain.
 	OnPartition     federation.PartitionPolicy
 	MaxRecordAge    time.Duration
 	MaxAddedLatency time.Duration
 	Mode            federation.Mode
-	Priority        federation.Priority
 	Spill           federation.Spill
 	Objectives      federation.Objectives
-	// HTTP is the policy's, in canonical form. It reaches the route only if AppProtocol, the
-	// imported port's, promises HTTP.
-	HTTP        federation.HTTPPolicy
+	federation.CallSettings
+	// AppProtocol is the imported port's. HTTP reaches the route only if it promises HTTP.
 	AppProtocol string
-	// SilenceTimeout is the policy's; 0 is the gateways' default.
-	SilenceTimeout time.Duration
-	// OnDegraded is the policy's field degraded; see MovesDegraded.
+	// OnDegraded is the setting degraded; see MovesDegraded.
 	OnDegraded federation.DegradedAction
-	// FailureCodes are the policy's.
-	FailureCodes []int `json:",omitempty"`
-	// ConnectionDrain is the policy's.
-	ConnectionDrain federation.ConnectionDrain `json:",omitempty"`
 	// Residencies bind whoever decides; PolicyAge is how old the policy store's last proof of all
 	// policies is.
 	Residencies []table.BoundResidency
@@ -170,6 +163,14 @@ func (d Decision) Winner() (Candidate, bool) {
 
 // OrderedBy is Rule, with the entry that has matched.
 func (d *Decision) OrderedBy() string { return strings.TrimSpace(d.Rule + " " + d.Entry.String()) }
+
+// Source names the policy that a setting comes from, or else the Rule.
+func (d *Decision) Source(s federation.Setting) string {
+	if p := d.Ruling.From(s); p != nil {
+		return p.ID.String()
+	}
+	return d.Rule
+}
 
 // MovesDegraded says whether traffic leaves a degraded target by itself.
 func (d Decision) MovesDegraded() bool {
@@ -301,10 +302,8 @@ func (d *Decision) degradedPolicy() federation.DegradedPolicy {
 
 // alike says whether two decisions on a port differ in nothing but ages, loads and measures.
 func (d *Decision) alike(o *Decision) bool {
-	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || d.Fence != o.Fence || d.Shed != o.Shed || d.Mode != o.Mode || d.Objectives != o.Objectives ||
-		d.AppProtocol != o.AppProtocol || !d.HTTP.Equal(o.HTTP) || d.OnDegraded != o.OnDegraded || !slices.Equal(d.FailureCodes, o.FailureCodes) ||
-		d.Spill != o.Spill || d.Entry != o.Entry || !slices.Equal(d.Near, o.Near) || d.ConnectionDrain != o.ConnectionDrain ||
-		d.Moving != o.Moving || d.Waiting != o.Waiting || d.Priority != o.Priority || d.SilenceTimeout != o.SilenceTimeout || d.Advised != o.Advised || !table.SameResidencies(d.Residencies, o.Residencies) {
+	if len(d.Candidates) != len(o.Candidates) || d.Rule != o.Rule || !d.Ruling.same(o.Ruling) || d.Fence != o.Fence || d.Shed != o.Shed || d.AppProtocol != o.AppProtocol ||
+		d.Spill != o.Spill || d.ConnectionDrain != o.ConnectionDrain || d.Entry != o.Entry || d.Moving != o.Moving || d.Waiting != o.Waiting || d.Advised != o.Advised {
 		return false
 	}
 	for i := range d.Candidates {

@@ -23,5 +23,6 @@
 //  5. A failing health check removes no target, and moves traffic only while a cluster that
 //     may take it has a clearly better result.
 //  6. New connections go to the candidates of the best Rank, as far as the policy lets its drawbacks move traffic.
-//  7. Rules.Near only reorders the targets, and depends on no follower's shares.
+//  7. Rules.Near only reorders the targets, lifts no weight of 0, and depends on no follower's shares.
+//  8. A policy changes only the settings that it sets; see Ruling.
 package routing

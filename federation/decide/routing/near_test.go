@@ -296,11 +296,4 @@ func TestAListWithoutEffectIsExplained(t *testing.T) {
 			t.Errorf("near %s: %q, want %q", near, got, want)
 		}
 	}
-	for near, lost := range map[string]bool{"back": true, "checkout": false} {
-		platform, team := ruledBy(nearTo(near))[0], ruledBy(federation.Rules{Regions: []federation.Region{"us-west"}})[0]
-		platform.ID.Name, platform.Scope, platform.Targets = "platform", federation.ScopeNamespace, nil
-		if got := strings.Join(routing.Dropped(team, []*federation.Policy{platform, team}, nil), ""); strings.Contains(got, "near shop/"+near) != lost {
-			t.Errorf("a broader policy has near %s: %q", near, got)
-		}
-	}
 }

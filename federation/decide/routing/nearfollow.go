@@ -100,7 +100,7 @@ func serviceList(services []federation.ServiceName) string {
 
 // sayNear is the step of a follower's candidate.
 func (d *Decision) sayNear(c *Candidate) Step {
-	s := Step{Rule: "near", Origin: d.Rule, Age: ageless, Value: "calls " + serviceList(d.Near) + " in its own region"}
+	s := Step{Rule: "near", Origin: d.Source(federation.SettingNear), Age: ageless, Value: "calls " + serviceList(d.Near) + " in its own region"}
 	switch {
 	case c.Behind:
 		s.Value, s.Instead = "after nearer clusters: "+c.sayApart(), fmt.Sprintf("%s calls %s in its own region", c.Cluster, c.Apart.Service)

@@ -39,7 +39,7 @@ func dependenciesOf(service federation.ServiceName, exports []federation.Export,
 	if len(exports) == 0 || federation.HeadlessService(exports) {
 		return nil
 	}
-	return book.rule(service, exports).near(service)
+	return without(book.rule(service, exports).Rules().Near, service)
 }
 
 // groupSearch is Tarjan's search for strongly connected components.

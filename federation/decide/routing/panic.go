@@ -83,7 +83,7 @@ func (r *Router) exporters(in *Inputs, d *Decision, rules *federation.Rules) []C
 	var ins, outs []Candidate
 	for _, e := range in.Exports[d.Port.Service] {
 		c := Candidate{Cluster: e.Cluster, Region: in.Members[e.Cluster].Region, Order: e.Order, Weight: 1, Reason: r.restriction(in, d, &e)}
-		if c.Reason == "" && !d.Fence.On && rules.Excludes(c.Cluster, c.Region) {
+		if c.Reason == "" && rules.Excludes(c.Cluster, c.Region) {
 			c.Reason = ReasonUnlisted
 		}
 		switch {

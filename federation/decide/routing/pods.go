@@ -35,9 +35,8 @@ func addPodRoutes(routes map[table.PodPort]table.Route, in *Inputs, export *fede
 		return
 	}
 	route := table.Route{Rule: RulePod, Fence: ruling.fence(in.Members), Residencies: residencies, NeedsCallers: needsCallers(in.Self, *export)}
-	if ruling.Policy != nil {
-		route.SilenceTimeout, route.ConnectionDrain = ruling.Policy.SilenceTimeout, ruling.Policy.ConnectionDrain
-	}
+	rules := ruling.Rules()
+	route.SilenceTimeout, route.ConnectionDrain = rules.SilenceTimeout, rules.ConnectionDrain
 	if !permitted(in, residencies, export.Cluster) {
 		route.Forbidden = []federation.ClusterName{export.Cluster}
 	} else if !route.Fence.On || route.Fence.Active == export.Cluster {

@@ -34,16 +34,15 @@ type wait struct {
 	since   time.Duration
 }
 
-// cause is what a person did to move a port's traffic: the policy in force, and the drains.
+// cause is what a person did to move a port's traffic: the policies in force, and the drains.
 type cause struct {
-	policy     federation.PolicyID
-	generation int64
-	drained    []federation.ClusterName
-	holds      []federation.Hold
+	policies []*federation.Policy
+	drained  []federation.ClusterName
+	holds    []federation.Hold
 }
 
 func (c cause) equal(o cause) bool {
-	return c.policy == o.policy && c.generation == o.generation && slices.Equal(c.drained, o.drained) && slices.Equal(c.holds, o.holds)
+	return sameSources(c.policies, o.policies) && slices.Equal(c.drained, o.drained) && slices.Equal(c.holds, o.holds)
 }
 
 // course is where one port's connections go, and for how long they have been wanted

@@ -266,7 +266,7 @@ func TestRouterDecidesAnewOnlyWhereAnotherPolicyHolds(t *testing.T) {
 		{"nothing that a decision knows of", func(p *federation.Policy) { p.Hold = true }, 0},
 		{"its rules", func(p *federation.Policy) { p.Generation++; p.MaxRecordAge = time.Minute }, 1},
 		{"its service", func(p *federation.Policy) { p.Targets = []federation.ServiceName{servicePort(2).Service} }, 2}, // the earlier one of two decides
-		{"its scope", func(p *federation.Policy) { p.Scope = federation.ScopeFederation }, 2},                           // s0 has its own
+		{"its scope", func(p *federation.Policy) { p.Scope = federation.ScopeFederation }, 3},                           // s0 inherits beside its own
 	} {
 		load := federation.Measure{Known: true, PerMille: uint16(i + 1)} // what is decided anew shows it
 		for p, r := range records {

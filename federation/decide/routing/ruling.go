@@ -10,28 +10,26 @@ import (
 
 // Ruling is what holds for one service.
 type Ruling struct {
-	// Policy decides, whole: the one of the narrowest scope, and within it the one with the
-	// lowest order. Nil is none, so that RuleDefault holds.
-	Policy *federation.Policy
+	// Policies reach the service: the narrowest scope first, and within one the lowest order. Each setting comes from the first
+	// that sets it. Of the copies of a policy in several clusters only the first counts, so that its rollouts and undos hold.
+	Policies []*federation.Policy
 	// Residencies bind whoever decides: those of every policy that reaches the service and
 	// asks for one, by order, and then those of its exports.
 	Residencies []table.BoundResidency
 	// Active is the policy whose active cluster binds whoever decides; nil is none. See Binding.
 	Active *federation.Policy
-	// Degraded is the action that holds; empty is the default. It may be of another policy than the one that decides.
-	Degraded federation.DegradedAction
 }
 
 // Rule says which of policies, which are sorted by Order, hold for a service with these
-// exports, which are sorted by Order too. The first export's labels say which policy
-// decides, so that all clusters read the same; a residency binds if any export has or keeps the labels
-// (fail closed). A policy that asks for a residency alone decides nothing else.
+// exports, which are sorted by Order too. The first export's labels say which policies
+// set its rules, so that all clusters read the same; a residency binds if any export has or keeps the labels
+// (fail closed).
 func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []federation.Export) Ruling {
 	var out Ruling
 	for _, p := range policies {
 		asks := p.Residency.Asks()
-		if _, kept := p.ID.KeptFence(); !kept && !(asks && p.OnlyResidency()) && (out.Policy == nil || cmp.Less(p.Scope, out.Policy.Scope)) && reaches(p, svc, exports[:min(1, len(exports))], has) {
-			out.Policy = p
+		if _, kept := p.ID.KeptFence(); !kept && reaches(p, svc, exports[:min(1, len(exports))], has) && !p.OnlyResidency() {
+			out.Policies = append(out.Policies, p)
 		}
 		if p.Active.IsSet() && slices.Contains(p.Targets, svc) {
 			out.Active = Binding(out.Active, p)
@@ -40,13 +38,32 @@ func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []f
 			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: p.ID, Residency: p.Residency})
 		}
 	}
-	out.Degraded = degradedAction(out.Policy, policies, svc, exports[:min(1, len(exports))])
+	out.Policies = narrowestFirst(out.Policies)
 	for i := range exports {
 		if e := &exports[i]; e.Residency.Asks() {
 			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: federation.ResidencyOf(e.Cluster, svc), Residency: e.Residency})
 		}
 	}
 	return out
+}
+
+// narrowestFirst sorts policies by scope, and drops all but the first copy of each.
+func narrowestFirst(policies []*federation.Policy) []*federation.Policy {
+	if len(policies) < 2 {
+		return policies
+	}
+	slices.SortStableFunc(policies, func(a, b *federation.Policy) int { return cmp.Compare(a.Scope, b.Scope) })
+	seen := map[federation.PolicyID]bool{}
+	return slices.DeleteFunc(policies, func(p *federation.Policy) bool {
+		name := federation.PolicyID{Namespace: p.ID.Namespace, Name: p.ID.Name}
+		known := seen[name]
+		seen[name] = true
+		return known
+	})
+}
+
+func areCopies(a, b *federation.Policy) bool {
+	return a.ID.Namespace == b.ID.Namespace && a.ID.Name == b.ID.Name
 }
 
 // Binding says which of two policies' active clusters counts for a target of both: that of the later promotion,
@@ -65,7 +82,7 @@ func Binding(older, newer *federation.Policy) *federation.Policy {
 // Speaks says whether a policy has a say in a service with these exports, if nobody else had.
 func Speaks(p *federation.Policy, svc federation.ServiceName, exports []federation.Export) bool {
 	r := Rule([]*federation.Policy{p}, svc, exports)
-	return r.Policy != nil || len(r.Residencies) > 0 && r.Residencies[0].Policy == p.ID
+	return len(r.Policies) > 0 || len(r.Residencies) > 0 && r.Residencies[0].Policy == p.ID
 }
 
 // reaches says whether a policy speaks of a service, one of whose exports has its labels.
@@ -127,43 +144,110 @@ func (r Ruling) fence(members map[federation.ClusterName]federation.Member) tabl
 	return table.Fence{On: true, Policy: r.Active.ID, Active: r.Active.Active.Serving()}
 }
 
-// near are the services that the ruling keeps a service near. An active cluster leaves no choice, so it has none then.
-func (r Ruling) near(service federation.ServiceName) []federation.ServiceName {
-	if r.Policy == nil || r.Active != nil {
-		return nil
+// without returns a list near as it holds for a service, which is not its own dependency.
+func without(near []federation.ServiceName, service federation.ServiceName) []federation.ServiceName {
+	if !slices.Contains(near, service) {
+		return near
 	}
-	if !slices.Contains(r.Policy.Near, service) {
-		return r.Policy.Near
-	}
-	return slices.DeleteFunc(slices.Clone(r.Policy.Near), func(s federation.ServiceName) bool { return s == service })
+	return slices.DeleteFunc(slices.Clone(near), func(s federation.ServiceName) bool { return s == service })
 }
 
-// Rules are those of the policy that decides, with the action for degraded targets that holds.
-func (r Ruling) Rules() (rules federation.Rules) {
-	if r.Policy != nil {
-		rules = r.Policy.Rules
+// Rules are the settings in force. They have no residency. An active cluster leaves no choice, so it replaces the order,
+// and neither failback nor near applies.
+func (r Ruling) Rules() federation.Rules {
+	if r.Active == nil {
+		return r.merged()
 	}
-	rules.Degraded = r.Degraded
+	rules := r.merged()
+	rules.Take(federation.SettingOrder, &r.Active.Rules)
+	rules.HoldAfter, rules.Near = 0, nil
 	return rules
+}
+
+func (r Ruling) merged() (rules federation.Rules) {
+	if n := len(r.Policies); n == 1 {
+		rules = r.Policies[0].Rules
+	} else if n > 1 {
+		rules = *merge(r.Policies)
+	}
+	rules.Residency, rules.Reset = federation.Residency{}, nil
+	return rules
+}
+
+func merge(policies []*federation.Policy) *federation.Rules {
+	last := len(policies) - 1
+	rules := new(policies[last].Rules)
+	for _, p := range slices.Backward(policies[:last]) {
+		rules.Override(&p.Rules)
+	}
+	return rules
+}
+
+// From is the policy that a setting of Rules comes from; nil is none, so that it has its default.
+func (r Ruling) From(s federation.Setting) *federation.Policy {
+	switch {
+	case r.Active != nil && s == federation.SettingOrder:
+		return r.Active
+	case r.Active != nil && (s == federation.SettingFailback || s == federation.SettingNear):
+		return nil
+	}
+	return r.source(s)
+}
+
+// source is the first of Policies that sets a setting, or nil.
+func (r Ruling) source(s federation.Setting) *federation.Policy {
+	if i := slices.IndexFunc(r.Policies, func(p *federation.Policy) bool { return p.Sets(s) }); i >= 0 {
+		return r.Policies[i]
+	}
+	return nil
+}
+
+// Primary is the policy that sets the order, or else the most specific one; nil without any.
+func (r Ruling) Primary() *federation.Policy {
+	switch len(r.Policies) {
+	case 0:
+		return nil
+	case 1:
+		return r.Policies[0]
+	}
+	return cmp.Or(r.source(federation.SettingOrder), r.Policies[0])
+}
+
+// ManualFailback is the policy that gives the service manual failback, and whose releases end its holds; nil is none.
+func (r Ruling) ManualFailback() *federation.Policy {
+	if p := r.From(federation.SettingFailback); p != nil && p.HoldAfter > 0 {
+		return p
+	}
+	return nil
 }
 
 // same says whether a decision on a service comes out the same under both rulings.
 func (r Ruling) same(o Ruling) bool {
-	a, b := r.Policy, o.Policy
-	return table.SameResidencies(r.Residencies, o.Residencies) && r.fence(nil) == o.fence(nil) && r.Degraded == o.Degraded &&
-		(r.Active == nil || r.Active.ActiveInstance == o.Active.ActiveInstance) &&
-		(a == b || a != nil && b != nil && a.ID == b.ID && a.Generation == b.Generation && a.SameRules(b.Rules))
+	return table.SameResidencies(r.Residencies, o.Residencies) && r.fence(nil) == o.fence(nil) && (r.Active == nil || r.Active.ActiveInstance == o.Active.ActiveInstance) &&
+		slices.EqualFunc(r.Policies, o.Policies, func(a, b *federation.Policy) bool { return a == b || sameVersion(a, b) && a.Identical(b.Rules) })
 }
 
-// Objectives are the deciding policy's.
-func (r Ruling) Objectives() federation.Objectives {
-	if r.Policy == nil {
-		return federation.Objectives{}
+func sameVersion(a, b *federation.Policy) bool {
+	return a == b || a != nil && b != nil && a.ID == b.ID && a.Generation == b.Generation
+}
+
+// sameSources says whether a service takes all settings from the same versions under two lists Ruling.Policies.
+// An edit of a broader policy from which it takes nothing then does not count as a person's move.
+func sameSources(a, b []*federation.Policy) bool {
+	if slices.EqualFunc(a, b, sameVersion) {
+		return true
 	}
-	return r.Policy.Objectives
+	was, is := Ruling{Policies: a}, Ruling{Policies: b}
+	for s := range federation.Settings() {
+		if !sameVersion(was.source(s), is.source(s)) {
+			return false
+		}
+	}
+	return sameVersion(was.Primary(), is.Primary())
 }
 
 // MovesDegraded says whether the service's traffic leaves a degraded target by itself.
 func (r Ruling) MovesDegraded() bool {
-	return r.Policy == nil || movesDegraded(r.Policy.Degraded, r.Policy.Mode)
+	rules := r.Rules()
+	return movesDegraded(rules.Degraded, rules.Mode)
 }

@@ -30,18 +30,18 @@ func TestTheNarrowestScopeDecidesAndEveryResidencyBinds(t *testing.T) {
 		policy("name-too-late", 5, federation.ScopeName),
 	}
 	got := Rule(policies, svc, exports)
-	if got.Policy == nil || got.Policy.ID.Name != "name" {
-		t.Errorf("%v decides, want the first that names the service", got.Policy)
+	if got.Primary() == nil || got.Primary().ID.Name != "name" {
+		t.Errorf("%v decides, want the first that names the service", got.Primary())
 	}
 	if len(got.Residencies) != 2 || got.Residencies[1].Policy.Name != "labels" {
 		t.Errorf("residencies %v, want those of the namespace and of the labels, which only the second export has", got.Residencies)
 	}
-	if got := Rule(policies[:3], svc, exports); got.Policy.ID.Name != "namespace" {
-		t.Errorf("%s decides, but the first export has no such label", got.Policy.ID)
+	if got := Rule(policies[:3], svc, exports); got.Primary().ID.Name != "namespace" {
+		t.Errorf("%s decides, but the first export has no such label", got.Primary().ID)
 	}
 	exports[0].Labels = exports[1].Labels
-	if got := Rule(policies[:3], svc, exports); got.Policy.ID.Name != "labels" {
-		t.Errorf("%s decides, want the one by labels", got.Policy.ID)
+	if got := Rule(policies[:3], svc, exports); got.Primary().ID.Name != "labels" {
+		t.Errorf("%s decides, want the one by labels", got.Primary().ID)
 	}
 }
 
@@ -55,11 +55,11 @@ func TestAPolicyThatAsksForAResidencyAloneDecidesNothingElse(t *testing.T) {
 		stays := &federation.Policy{ID: federation.PolicyID{Origin: "a", Namespace: "shop", Name: "stays"}, Order: 2}
 		stays.Targets, stays.Residency = []federation.ServiceName{svc}, residency
 		got := Rule([]*federation.Policy{defaults, stays}, svc, nil)
-		if got.Policy != defaults || len(got.Residencies) != 1 {
+		if got.Primary() != defaults || len(got.Residencies) != 1 {
 			t.Errorf("%s: %+v", name, got)
 		}
 		stays.Mode = federation.ModeManual
-		if got := Rule([]*federation.Policy{defaults, stays}, svc, nil); got.Policy != stays {
+		if got := Rule([]*federation.Policy{defaults, stays}, svc, nil); got.Primary() != defaults || got.From("mode") != stays {
 			t.Errorf("%s and a mode: %+v", name, got)
 		}
 	}

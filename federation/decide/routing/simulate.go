@@ -351,7 +351,7 @@ func (s *simulation) reroute(c caller) {
 	after := s.atlas.Then(c.before, in)
 	for port, d := range c.before.Decisions {
 		if s.impacts[port] == nil {
-			s.impacts[port] = &Impact{Port: port, Active: d.Fence.Active, Objectives: Rule(in.Policies, port.Service, in.Exports[port.Service]).Objectives()}
+			s.impacts[port] = &Impact{Port: port, Active: d.Fence.Active, Objectives: Rule(in.Policies, port.Service, in.Exports[port.Service]).Rules().Objectives}
 		}
 		then := after.Decisions[port]
 		r := Reroute{Cluster: in.Self, Entry: then.Entry, Before: sharesOf(d), After: sharesOf(then), Shed: then.Shed, Dark: !then.Rank().Works()}

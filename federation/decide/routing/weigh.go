@@ -17,7 +17,7 @@ type weighing struct {
 	now    time.Duration
 
 	port        federation.ServicePort
-	rules       federation.Rules // the deciding policy's, defaults filled in
+	rules       federation.Rules // the settings in force, defaults filled in
 	residencies []table.BoundResidency
 	fence       table.Fence
 	holds       []federation.Hold
@@ -51,19 +51,16 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 	exports := w.in.Exports[port.Service]
 	ruling := w.ground.book.rule(port.Service, exports)
 	w.begin(port, ruling)
-	d := Decision{Port: port, Consumer: w.in.Self, Rule: RuleDefault, Residencies: ruling.Residencies, PolicyAge: w.in.PolicyAge}
+	d := Decision{Port: port, Consumer: w.in.Self, Rule: RuleDefault, Ruling: ruling, Residencies: ruling.Residencies, PolicyAge: w.in.PolicyAge}
 	d.Fence = w.fence
-	next := course{}
-	if ruling.Policy != nil {
-		d.Policy, d.Rule = ruling.Policy.ID, ruling.Policy.ID.String()
-		next.cause.generation = ruling.Policy.Generation
+	next := course{cause: cause{policies: ruling.Policies}}
+	if p := ruling.Primary(); p != nil {
+		d.Policy, d.Rule = p.ID, p.ID.String()
 	}
 	d.Entry, d.HoldAfter = w.rules.EntryOf(w.in.Self, w.ground.region), w.rules.HoldAfter
 	w.rules.Resolve(d.Entry)
 	d.OnPartition, d.MaxRecordAge, d.MaxAddedLatency = w.rules.OnPartition, w.rules.MaxRecordAge, w.rules.MaxAddedLatency
-	d.Mode, d.Priority, d.Spill = w.rules.Mode, w.rules.Priority, w.rules.Spill
-	d.Objectives, d.SilenceTimeout, d.OnDegraded = w.rules.Objectives, w.rules.SilenceTimeout, w.rules.Degraded
-	d.FailureCodes, d.ConnectionDrain = w.rules.FailureCodes, w.rules.ConnectionDrain
+	d.Mode, d.Spill, d.Objectives, d.OnDegraded, d.CallSettings = w.rules.Mode, w.rules.Spill, w.rules.Objectives, w.rules.Degraded, w.rules.CallSettings
 	d.HTTP, d.AppProtocol = w.rules.HTTP.Canonical(), w.in.Egress[port].AppProtocol
 
 	w.gather(exports, &was, &next)
@@ -76,12 +73,12 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 		d.Candidates = w.candidates()
 	}
 	next.worse = w.degrade(d.Candidates, was.worse, was.isNew(w.now))
-	d.Near = ruling.near(port.Service)
+	d.Near = without(w.rules.Near, port.Service)
 	returns := w.follow(&d, &was, &next)
 	if len(w.holds) > 0 {
 		preferFar(d.Candidates)
 	}
-	next.cause.policy, next.cause.holds = d.Policy, w.holds
+	next.cause.holds = w.holds
 	for _, c := range d.Candidates {
 		if c.Drain != (federation.PolicyID{}) {
 			next.cause.drained = append(next.cause.drained, c.Cluster)
@@ -107,9 +104,6 @@ func (w *weighing) weigh(port federation.ServicePort, was course) (Decision, cou
 func (w *weighing) begin(port federation.ServicePort, ruling Ruling) {
 	w.port, w.due, w.holds = port, 0, nil
 	w.rules, w.residencies, w.fence = ruling.Rules(), ruling.Residencies, ruling.fence(w.in.Members)
-	if w.fence.On { // it binds whichever policy decides, and leaves one cluster
-		w.rules.Callers, w.rules.Unlisted, w.rules.HoldAfter = nil, "", 0
-	}
 	if w.rules.HoldAfter > 0 {
 		w.holds = w.in.Holds[port.Service]
 	}
@@ -311,7 +305,7 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 		if was.share(x.export.Cluster) == 0 {
 			continue
 		}
-		if w.followRamp = shortest(w.followRamp, t.ramp); t.abrupt && w.pulled && was.cause.policy == d.Policy && was.cause.generation == next.cause.generation {
+		if w.followRamp = shortest(w.followRamp, t.ramp); t.abrupt && w.pulled && sameSources(was.cause.policies, next.cause.policies) {
 			w.torn = append(w.torn, x.export.Cluster)
 		}
 	}

@@ -95,7 +95,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		return c.sayCheck(s)
 	},
 	CheckAge: func(d *Decision, c *Candidate) Step {
-		s := Step{Rule: "record age", Origin: d.Rule, Age: c.HealthAge, Value: "of any age"}
+		s := Step{Rule: "record age", Origin: d.Source(federation.SettingMaxRecordAge), Age: c.HealthAge, Value: "of any age"}
 		if d.MaxRecordAge > 0 {
 			s.Value = "at most " + d.MaxRecordAge.String()
 		}
@@ -123,7 +123,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		if c.Drain != (federation.PolicyID{}) {
 			s.Value, s.Instead = "drained by "+c.Drain.String(), "the drain ends"
 		} else if c.Held {
-			s.Value, s.Origin, s.Instead = "held after a failure", d.Rule, fmt.Sprintf("`causewayctl failback %s`", d.Port.Service)
+			s.Value, s.Origin, s.Instead = "held after a failure", d.Source(federation.SettingFailback), fmt.Sprintf("`causewayctl failback %s`", d.Port.Service)
 		}
 		return s
 	},
@@ -189,7 +189,7 @@ func (d *Decision) sayActive(c *Candidate) Step {
 
 // spread says what the rules want of a target.
 func (d *Decision) spread(c *Candidate) Step {
-	s := Step{Rule: "spill", Origin: d.Rule, Age: ageless, Value: fmt.Sprintf("wants %s of new connections", percent(c.Want))}
+	s := Step{Rule: "spill", Origin: d.Source(federation.SettingThreshold), Age: ageless, Value: fmt.Sprintf("wants %s of new connections", percent(c.Want))}
 	room := d.Demand > 0 && c.Capacity > 0 && c.Load.Known
 	switch {
 	case c.Want == whole && d.Shed == 0:

@@ -71,16 +71,13 @@ func (s *scenario) pulledApart() (out []explain.PulledApart) {
 	return out
 }
 
-// near is the list of the policy that would decide for a service.
+// near is the list that would be in force for a service.
 func (s *scenario) near(service federation.ServiceName) []federation.ServiceName {
 	if list, planned := s.planned[service]; planned {
 		return list
 	}
 	in := &s.atlas.Fleet.Inputs
-	if policy := routing.Rule(in.Policies, service, in.Exports[service]).Policy; policy != nil {
-		return policy.Near
-	}
-	return nil
+	return routing.Rule(in.Policies, service, in.Exports[service]).Rules().Near
 }
 
 func (s *scenario) worstSpread(pair federation.CallPair) (worst explain.PulledApart, apart bool) {

@@ -106,7 +106,7 @@ func (s *State) excludingRule(c *routing.Candidate) (clause, next string) {
 	case routing.ReasonUnlisted:
 		return fmt.Sprintf("the policy %s has unlisted: Never, and lists no exporter that can serve", d.Rule), change
 	case routing.ReasonTooFar:
-		return fmt.Sprintf("%s is beyond the maxAddedLatency of %s in the policy %s", c.Cluster, d.MaxAddedLatency, d.Rule), change
+		return fmt.Sprintf("%s is beyond the maxAddedLatency of %s in the policy %s", c.Cluster, d.MaxAddedLatency, d.Source(federation.SettingMaxAddedLatency)), change
 	case routing.ReasonAccessDenied:
 		return fmt.Sprintf("the AccessPolicies of %s allow no caller of %s", c.Cluster, d.Consumer), allowText(d.Port.Service)
 	}

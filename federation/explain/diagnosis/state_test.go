@@ -136,7 +136,7 @@ var states = []struct {
 // notInTheSentence says why the other fields need no state of their own.
 var notInTheSentence = map[string]string{
 	"they name the port or the cluster":                    "Service Port Protocol From Cluster Region Order",
-	"they are settings":                                    "OnPartition MaxRecordAgeMS Mode Stays HTTP Entry Capacity InheritedAccess",
+	"they are settings":                                    "OnPartition MaxRecordAgeMS Mode Stays HTTP Entry Capacity InheritedAccess Settings",
 	"they follow from a candidate's reason":                "Reason Goes Paused AccessDenied In Tier LastResort Via Held Share Want",
 	"they are the figures of another state":                "Total Zones HealthKnown HealthAgeMS VerdictCause VerdictAgeMS DwellLeftMS LoadPerMille",
 	"the diagnosis of the calls judges them":               "Answers Calls RTTMS Diagnosis Recorded",

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -122,6 +123,7 @@ func ruleFields() map[string]ruleField {
 		"SilenceTimeout":                 {none, time.Minute, inWords | inTable | inPodRoute},
 		"ConnectionDrain":                {none, federation.NeverDrain, inWords | inTable | inPodRoute},
 		"FailureCodes":                   {none, []int{429}, inWords | inTable},
+		"Reset":                          {none, []federation.Setting{federation.SettingOrder}, inWords}, // it acts below a broader policy
 		"Degraded":                       {none, federation.DegradedReport, inRouting},
 	}
 }
@@ -134,7 +136,7 @@ func leaves(v reflect.Value, path string) map[string]reflect.Value {
 	case kind == reflect.Struct:
 		out := map[string]reflect.Value{}
 		for field, value := range v.Fields() {
-			maps.Copy(out, leaves(value, path+"."+field.Name))
+			maps.Copy(out, leaves(value, strings.TrimSuffix(path+"."+field.Name, ".CallSettings")))
 		}
 		return out
 	case kind != reflect.Pointer && (kind != reflect.Slice || v.Type().Elem().Kind() != reflect.Struct):
@@ -161,8 +163,8 @@ func TestEveryRuleFieldTakesEffect(t *testing.T) {
 		t.Run(path, func(t *testing.T) {
 			before, after := field.from, field.from
 			leaves(reflect.ValueOf(&after).Elem(), "")[path].Set(reflect.ValueOf(field.to))
-			if before.SameRules(after) {
-				t.Fatal("Rules.SameRules misses the change")
+			if before.Identical(after) {
+				t.Fatal("Rules.Identical misses the change")
 			}
 			// Both directions: what is taken out of a policy must go too.
 			for _, change := range [][2]federation.Rules{{before, after}, {after, before}} {
@@ -199,7 +201,7 @@ func checkStore(t *testing.T, before, after federation.Rules) {
 			t.Fatal(err)
 		}
 		read, err := DecodePolicy(Ref{Cluster: p.ID.Origin, Namespace: p.ID.Namespace, Name: p.ID.Name}, value, 1)
-		if err != nil || !read.SameRules(rules) {
+		if err != nil || !read.Identical(rules) {
 			t.Errorf("the store's schema loses the field: %v (-written +read):\n%s", err, cmp.Diff(rules, read.Rules))
 		}
 	}
@@ -209,7 +211,7 @@ func checkStore(t *testing.T, before, after federation.Rules) {
 func checkOnlyResidency(t *testing.T, rules federation.Rules) {
 	t.Helper()
 	rules.Residency.MaxPolicyAge = time.Minute
-	if got, want := rules.OnlyResidency(), rules.SameRules(federation.Rules{Residency: rules.Residency}); got != want {
+	if got, want := rules.OnlyResidency(), rules.Identical(federation.Rules{Residency: rules.Residency}); got != want {
 		t.Errorf("Rules.OnlyResidency is %t, want %t", got, want)
 	}
 }
@@ -294,7 +296,10 @@ func effects(t *testing.T, before, after federation.Rules) (shows effect) {
 			t.Error("Route.Equal misses the field, so the feed sends no update")
 		}
 	}
-	if !cmp.Equal(explained[0], explained[1]) {
+	if listed := !slices.Equal(explained[0][0].Settings, explained[1][0].Settings); listed != (shows&inWords != 0) {
+		t.Errorf("explain lists the settings %v, and then %v", explained[0][0].Settings, explained[1][0].Settings)
+	}
+	if !cmp.Equal(explained[0], explained[1], cmpopts.IgnoreFields(explain.Service{}, "Settings")) {
 		shows |= inExplain
 	}
 	return shows

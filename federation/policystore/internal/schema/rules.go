@@ -53,6 +53,8 @@ type rulesValue struct {
 	HoldAfter string              `json:"holdAfter,omitempty"`
 
 	Near []nearValue `json:"near,omitempty"`
+
+	Reset []federation.Setting `json:"reset,omitempty"`
 }
 
 type nearValue struct {
@@ -109,6 +111,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
 		Residency: residencyToValue(r.Residency, r.Active.IsSet()), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
 		Degraded: r.Degraded, FailureCodes: r.FailureCodes, Responses: r.Objectives.Responses, ConnectionDrain: r.ConnectionDrain.String(),
+		Reset: r.Reset,
 	}
 	for _, w := range r.Weights {
 		v.Weights = append(v.Weights, weightValue(w))
@@ -151,7 +154,7 @@ func (v *rulesValue) into(r *federation.Rules) error {
 	r.BeyondLatency = known(v.BeyondLatency, federation.BeyondShed, federation.BeyondServe)
 	r.Mode = known(v.Mode, federation.ModeAutomatic, federation.ModeAdvise, federation.ModeManual)
 	r.Priority = known(v.Priority, federation.PriorityHigh, federation.PriorityNormal, federation.PriorityLow)
-	r.FailureCodes, r.Objectives.Responses = v.FailureCodes, v.Responses
+	r.FailureCodes, r.Objectives.Responses, r.Reset = v.FailureCodes, v.Responses, v.Reset
 	r.ConnectionDrain = federation.ReadConnectionDrain(v.ConnectionDrain)
 	r.Degraded = known(v.Degraded, federation.DegradedMoveOnFailure, federation.DegradedMove, federation.DegradedReport)
 	r.Spill.Threshold, r.Spill.Floor, r.Objectives.Availability = v.SpillThreshold, v.SpillFloor, v.Availability
