@@ -59,10 +59,11 @@ func Find(ctx context.Context, kube client.Client, from Installed, values Values
 	self, selfErr := ownName(ctx, kube)
 	standbys, standbysErr := standbyExports(ctx, kube, self, &saved)
 	promotions, promotionsErr := unnumberedPromotions(ctx, kube, self, &saved)
+	inherited, inheritedErr := inheritedSettings(ctx, kube, self, &saved)
 	issuer, issuerErr := issuerKind(ctx, kube, values)
 	unnamed, unnamedErr := unnamedGateways(ctx, kube)
-	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports, standbys, promotions, unnamed),
-		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, selfErr, standbysErr, promotionsErr, unnamedErr)
+	return slices.Concat(fullHandshakes(values), unsigned, issuer, adminRoutes(from, values), metrics, exports, standbys, promotions, inherited, unnamed),
+		errors.Join(unsignedErr, issuerErr, metricsErr, savedErr, exportsErr, selfErr, standbysErr, promotionsErr, inheritedErr, unnamedErr)
 }
 
 // savedCopy reads this cluster's saved copy of the policy store.
