@@ -51,7 +51,7 @@ will do, and adopts the policy.`,
 	p.StringVar(&r.To, "to", "", "the cluster that is to serve")
 	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster has closed, before the new one opens")
 	p.BoolVar(&r.Adopt, "adopt", false, "adopt another author's policy, although that author is not known to be down")
-	p.BoolVar(&r.SkipDial, "skip-dial", false, "close a cluster that serves although the new one does not answer, or fails its health check")
+	p.BoolVar(&r.SkipDial, "skip-dial", false, "close a cluster that serves although the new one does not answer, or fails its health check, or although services that would follow it fail there")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }

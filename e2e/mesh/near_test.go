@@ -40,6 +40,9 @@ func (s *scene) promotesApplication(t *testing.T) {
 	awaitAllIn("us-east")
 	front.kubectl(t, "eu-west", "-n", front.namespace, "wait", "routingpolicy", front.name, "--for=condition=RulesApply", "--timeout=30s")
 
+	middle.west.set(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+	db.author().Exits(t, 1, "promote "+db.id+" --to us-west", "nothing was promoted", middle.id+":80 fails in us-west")
+	middle.passOn(t, db)
 	db.author().Run(t, "promote "+db.id+" --to us-west")
 	awaitAllIn("us-west")
 	s.in("us-east").Await(t, "explain "+middle.id, "goes to us-west", "us-west is the active cluster of "+db.id)
