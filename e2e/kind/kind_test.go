@@ -63,6 +63,7 @@ func TestCauseway(t *testing.T) {
 		{"DrillsOfEveryFaultPass", everyFault},
 		{"PlanSimulateAndExplainAnswer", predictions},
 		{"APolicyRollsOutInWavesAndIsUndone", policyRollout},
+		{"ThreePoliciesAreInForceTogether", inheritedSettings},
 		{"AKilledGatewayCostsWhatWasOnIt", killGateways},
 		{"TheStoreIsSecuredBackedUpAndRestored", storeAdministration},
 		{"AReplacedServiceKeepsItsAddress", replacedService},
