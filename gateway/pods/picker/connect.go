@@ -103,16 +103,14 @@ func (p *Pick) Dial(ctx context.Context, r endpoint.Request, avoid []uint32, wai
 	return c, nil
 }
 
-// leaveUnreached ends the call at a pod whose dial has failed with err. A timeout ejects no pod that has sessions: the probes
-// decide whether it is more than a pause. The caller holds the lock.
+// leaveUnreached ends the call at a pod whose dial has failed with err. A timeout ejects no pod of a service with sessions: the
+// probes decide whether it is more than a pause. The caller holds the lock.
 func (p *Pick) leaveUnreached(err error, now time.Duration) {
-	f, outcome := p.Pod.failures, degraded.Refused
-	if f != nil {
-		if f.fail(now, false); os.IsTimeout(err) {
-			outcome = degraded.Declined
-		} else {
-			f.general = true // no user makes a pod refuse connections
-		}
+	f, outcome := &p.Pod.failures, degraded.Refused
+	if f.fail(now, false); !os.IsTimeout(err) {
+		f.general = true // no user makes a pod refuse connections
+	} else if now < p.service.sessionsUntil {
+		outcome = degraded.Declined
 	}
 	p.call.End(now, outcome)
 	p.Pod.load--

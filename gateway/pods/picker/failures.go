@@ -18,8 +18,9 @@ const (
 	maxStalls = 2
 )
 
-// failures are the latest failed calls of a pod that has sessions. They tell a sick pod from one that is degraded because of a
-// few users, whom every pod might fail. Those users leave it, and the other sessions stay.
+// failures are the latest failed calls of a pod. They tell a sick pod from one that is degraded because of a few users, whom
+// every pod might fail. Those users leave it, and the other sessions stay. Every pod has them, because the calls that eject
+// it may come before its first session.
 type failures struct {
 	latest []failure // the oldest first
 	// run is how many of them have come since the pod last served a call.
@@ -51,8 +52,8 @@ func (f *failures) extend(now time.Duration) {
 	f.until = now
 }
 
-// lasts says whether the pod has failed for so long that its sessions leave it for good. f may be nil.
-func (f *failures) lasts() bool { return f != nil && f.until-f.since >= affinityProbeTimeout }
+// lasts says whether the pod has failed for so long that its sessions leave it for good.
+func (f *failures) lasts() bool { return f.until-f.since >= affinityProbeTimeout }
 
 // paused says whether all that speaks against the pod is a short silence. A pod that keeps hanging on a part of its calls has not paused.
 func (f *failures) paused() bool { return !f.errors && !f.lasts() && f.stalls <= maxStalls }
@@ -121,10 +122,10 @@ func sessions(some []failure) (n int) {
 	return n
 }
 
-// noteOutcome enters a call's first failure, if its pod has sessions. The caller holds the lock.
+// noteOutcome enters a call's first failure, or its answer. The caller holds the lock.
 func (p *Pick) noteOutcome(now time.Duration, o degraded.Outcome) {
-	switch f := p.Pod.failures; {
-	case f == nil, p.failed:
+	switch f := &p.Pod.failures; {
+	case p.failed:
 	case o == degraded.Failed, o == degraded.Abandoned, o == degraded.Dropped, o == degraded.Throttled:
 		p.failed, p.served = true, false
 		f.fail(now, o != degraded.Abandoned)

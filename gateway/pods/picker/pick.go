@@ -102,6 +102,9 @@ func (w *Watch) Preferred(served *table.Served) []string {
 // begin gives the call to p.Pod. The caller holds the lock.
 func (p *Pick) begin(now time.Duration) {
 	p.call = p.Pod.health.Begin(now, degraded.Kind{})
+	if f := &p.Pod.failures; f.general && p.Pod.health.State() == degraded.Trusted {
+		f.general = false
+	}
 	p.excuseLag()
 	p.Pod.load++
 }

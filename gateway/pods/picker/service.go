@@ -26,7 +26,7 @@ type Pod struct {
 	load        int  // picks that are not done
 	marks       rank // what the table, the health check and the probes say
 	closedUntil time.Duration
-	failures    *failures // nil until a session has asked for it
+	failures    failures
 }
 
 // Port is the one in its Address.

@@ -69,9 +69,6 @@ func (s *service) pickForSession(key uint64, pinned *Pod, avoid []uint32, now ti
 		if p == nil || slices.Contains(avoid, p.ID) {
 			return false
 		}
-		if p.failures == nil {
-			p.failures = new(failures)
-		}
 		if p.standing(now)&^ignored <= s.tiers[0].marks&^ignored && p.takesSession(key, s.failuresOnly, now) {
 			return true
 		}

@@ -1,0 +1,119 @@
+package picker
+
+import (
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
+)
+
+// shop is a service with the pods a and b, on a simulated clock. The cookies of odd sessions name a, and those of even ones b.
+type shop struct {
+	t      *testing.T
+	watch  Watch
+	served table.Served
+	now    time.Duration
+}
+
+// newShop returns a service whose pods have served calls without a session for a while.
+func newShop(t *testing.T) *shop {
+	t.Helper()
+	s := &shop{t: t, served: table.Served{Endpoints: []string{a, b}}}
+	for range 400 {
+		s.call(0, degraded.Served)
+	}
+	return s
+}
+
+func (s *shop) pick(session uint64) Pick {
+	s.t.Helper()
+	r := endpoint.Request{Session: session}
+	if session != 0 {
+		r.SessionPod = podID("", []string{b, a}[session%2])
+	}
+	s.now += 50 * time.Millisecond
+	p, err := s.watch.pickAt(s.now, &s.served, r, nil)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return p
+}
+
+// call returns the address that a call goes to. Pod a ends it with the outcome, and b serves it.
+func (s *shop) call(session uint64, o degraded.Outcome) string {
+	s.t.Helper()
+	p, ended := s.pick(session), s.now
+	if p.Pod.Address == b {
+		o = degraded.Served
+	} else if o == degraded.Abandoned {
+		ended += degraded.Impatient
+	}
+	p.call.End(ended, o)
+	p.noteOutcome(s.now, o)
+	p.release()
+	return p.Pod.Address
+}
+
+// until repeats a step until pod a is in a state.
+func (s *shop) until(state degraded.State, step func()) {
+	s.t.Helper()
+	for began := s.now; s.watch.services[s.served.Port].findAddress(a).health.State() != state; step() {
+		if s.now-began > time.Minute {
+			s.t.Fatalf("the pod does not reach the state %d", state)
+		}
+	}
+}
+
+// browse makes one call for each of ten users, who must all reach their own pods. Pod a ends its calls with the outcome.
+func (s *shop) browse(o degraded.Outcome) {
+	s.t.Helper()
+	for user := range uint64(10) {
+		if got := s.call(10+user, o); got != []string{b, a}[user%2] {
+			s.t.Fatalf("user %d has gone to %s", user, got)
+		}
+	}
+}
+
+// A user's first request has no session yet, so a pod may have users before any session has asked for it.
+func TestFailuresBeforeAPodsFirstSessionMoveNoSession(t *testing.T) {
+	t.Parallel()
+	for _, o := range []degraded.Outcome{degraded.Failed, degraded.Throttled} {
+		s := newShop(t)
+		s.until(degraded.Held, func() { s.call(0, o) })
+		if got := s.call(11, degraded.Served); got != a {
+			t.Fatalf("after the outcome %d, the first session has gone to %s", o, got)
+		}
+		s.call(1, o)
+		s.browse(degraded.Served)
+	}
+}
+
+func TestRefusalsOfLongAgoDoNotMakeOneUsersFailuresGeneral(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.until(degraded.Held, func() {
+		if p := s.pick(0); p.Pod.Address == a {
+			p.leaveUnreached(syscall.ECONNREFUSED, s.now)
+		} else {
+			p.call.End(s.now, degraded.Served)
+			p.release()
+		}
+	})
+	s.until(degraded.Trusted, func() { s.call(0, degraded.Served) })
+	s.until(degraded.Held, func() { s.call(0, degraded.Failed) })
+	s.browse(degraded.Served)
+}
+
+func TestSessionsLeaveAPodThatHasFailedBeforeTheirFirstCall(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.until(degraded.Held, func() { s.call(0, degraded.Failed) })
+	s.call(11, degraded.Failed)
+	s.call(13, degraded.Failed)
+	if got := s.call(15, degraded.Failed); got != b {
+		t.Errorf("the third session has gone to %s", got)
+	}
+}
