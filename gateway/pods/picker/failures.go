@@ -58,13 +58,20 @@ func (f *failures) lasts() bool { return f.until-f.since >= affinityProbeTimeout
 // paused says whether all that speaks against the pod is a short silence. A pod that keeps hanging on a part of its calls has not paused.
 func (f *failures) paused() bool { return !f.errors && !f.lasts() && f.stalls <= maxStalls }
 
-type failure struct {
-	at      time.Duration
-	session uint64 // 0 stands for all calls without one, such as those of a crawler
+// excused says whether the pod has only paused, or has had too few failures since a pause to tell whose they are.
+func (f *failures) excused() bool {
+	return f.paused() || len(f.latest) < deadAfter && !f.general && !f.lasts()
 }
 
+type failure struct {
+	at         time.Duration
+	session    uint64 // 0 stands for all calls without one, such as those of a crawler
+	unanswered bool
+}
+
+// add enters the call whose failure fail has just been told.
 func (f *failures) add(now time.Duration, session uint64) {
-	f.latest = append(slices.Delete(f.latest, 0, max(0, len(f.latest)+1-maxFailures)), failure{now, session})
+	f.latest = append(slices.Delete(f.latest, 0, max(0, len(f.latest)+1-maxFailures)), failure{now, session, !f.errors})
 	f.run++
 }
 
@@ -128,7 +135,10 @@ func (p *Pick) noteOutcome(now time.Duration, o degraded.Outcome) {
 	case p.failed:
 	case o == degraded.Failed, o == degraded.Abandoned, o == degraded.Dropped, o == degraded.Throttled:
 		p.failed, p.served = true, false
-		f.fail(now, o != degraded.Abandoned)
+		afterPause := p.service.failuresOnly && f.until == 0 && f.paused()
+		if f.fail(now, o != degraded.Abandoned); afterPause { // a pause that is over says nothing about who fails now
+			f.latest = slices.DeleteFunc(f.latest, func(x failure) bool { return x.unanswered })
+		}
 		if o == degraded.Abandoned && f.run == 0 {
 			f.stalls++
 		}

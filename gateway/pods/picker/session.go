@@ -90,15 +90,17 @@ func (s *service) pickForSession(key uint64, pinned *Pod, avoid []uint32, now ti
 // takesSession says whether the outcomes of a pod's calls let a session go there. Unless slow pods are to lose their calls,
 // a session waits for a pod that has only paused, as a client with affinity does.
 func (p *Pod) takesSession(key uint64, failuresOnly bool, now time.Duration) bool {
-	if failuresOnly && p.health.State() != degraded.Trusted && p.failures.paused() {
-		return true
+	stays := func() bool {
+		state := p.health.State()
+		return failuresOnly && state != degraded.Trusted && p.failures.excused() || p.failures.spares(key, state, now)
 	}
 	chance := rand.Float64()
-	if state := p.health.State(); state == degraded.Suspected && p.failures.spares(key, state, now) {
-		chance = 1 // or the comparison would count the call as one that it has sent elsewhere
+	if stays() {
+		chance = 1 // or a comparison would count the call as one that it has sent elsewhere
 	}
+	// Only asking advances the pod's state, so it is asked for a session that stays too, and the new state counts.
 	takes := p.health.TakesSession(now, degraded.Own, degraded.Kind{}, chance, rendezvous.OfSession(key).Fraction("return"))
-	return p.failures.spares(key, p.health.State(), now) || takes
+	return stays() || takes
 }
 
 // withID returns nil if no pod has the ID.

@@ -117,3 +117,44 @@ func TestSessionsLeaveAPodThatHasFailedBeforeTheirFirstCall(t *testing.T) {
 		t.Errorf("the third session has gone to %s", got)
 	}
 }
+
+// pause has the users give up on pod a until it is ejected. None of them may go elsewhere.
+func (s *shop) pause() {
+	s.t.Helper()
+	s.until(degraded.Held, func() {
+		s.browse(degraded.Abandoned)
+		s.call(0, degraded.Abandoned)
+	})
+}
+
+func TestAPodIsTrustedAgainAfterAPauseIfOnlySessionsCallIt(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.pause()
+	s.until(degraded.Trusted, func() { s.browse(degraded.Served) })
+}
+
+func TestOneUsersFailuresAfterAPauseMoveNoOtherSession(t *testing.T) {
+	t.Parallel()
+	for _, o := range []degraded.Outcome{degraded.Failed, degraded.Throttled, degraded.Abandoned} {
+		s := newShop(t)
+		s.pause()
+		for range 20 {
+			s.browse(degraded.Served)
+			s.call(1, o)
+		}
+	}
+}
+
+func TestSessionsLeaveAPodThatFailsThemAllAfterAPause(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.pause()
+	s.browse(degraded.Served)
+	for _, session := range []uint64{11, 13, 15} {
+		s.call(session, degraded.Failed)
+	}
+	if s.call(17, degraded.Failed) == a && s.call(17, degraded.Failed) == a { // one may be a trial
+		t.Error("the fourth session has stayed")
+	}
+}
