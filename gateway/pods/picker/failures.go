@@ -40,6 +40,9 @@ func (f *failures) fail(now time.Duration, isError bool) {
 	if len(f.latest) == 0 || now-f.latest[len(f.latest)-1].at > outageGap {
 		f.stalls = 0
 	}
+	if f.errors && !isError && !f.general { // the errors were answers, and may have been one user's
+		f.until = 0
+	}
 	f.errors = isError
 	f.extend(now)
 }

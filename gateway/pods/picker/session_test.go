@@ -158,3 +158,15 @@ func TestSessionsLeaveAPodThatFailsThemAllAfterAPause(t *testing.T) {
 		t.Error("the fourth session has stayed")
 	}
 }
+
+func TestOneUsersErrorDoesNotMakeALaterTimeoutALongOutage(t *testing.T) {
+	t.Parallel()
+	var f failures
+	f.fail(time.Second, true)
+	if f.fail(30*time.Second, false); f.lasts() {
+		t.Error("a single timeout costs a user its pod")
+	}
+	if f.fail(30*time.Second+affinityProbeTimeout, false); !f.lasts() {
+		t.Error("the pod keeps its sessions")
+	}
+}
