@@ -101,6 +101,16 @@ func (t *Target) State() State {
 	return worst.state
 }
 
+// Differs says whether the target's reads are suspected or have moved only for statuses that are no failures, such as 404.
+func (t *Target) Differs() bool {
+	c := t.class(false)
+	symptoms := c.comparison.symptoms
+	if c.move != nil {
+		symptoms = c.move.symptoms
+	}
+	return c.state != Trusted && !t.refusals.degraded() && symptoms != 0 && symptoms&(stepFailures|slowness) == 0
+}
+
 func (t *Target) degraded() bool {
 	return t.refusals.degraded() || t.classes[0].degraded() || t.classes[1].degraded()
 }

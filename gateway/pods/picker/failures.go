@@ -72,7 +72,7 @@ type failure struct {
 	unanswered bool
 }
 
-// add enters the call whose failure fail has just been told.
+// add enters whose call has failed. It follows fail, if the failure counts towards an outage.
 func (f *failures) add(now time.Duration, session uint64) {
 	f.latest = append(slices.Delete(f.latest, 0, max(0, len(f.latest)+1-maxFailures)), failure{now, session, !f.errors})
 	f.run++
@@ -149,5 +149,18 @@ func (p *Pick) noteOutcome(now time.Duration, o degraded.Outcome) {
 	case o != degraded.Void && o != degraded.Canceled && o != degraded.Declined: // an answer
 		f.since, f.until = 0, 0
 		p.served = p.served || o == degraded.Served || o == degraded.Redirected // a gRPC status may yet undo that
+		p.noteStatus(now, o)
+	}
+}
+
+// noteStatus enters a call's answer, if unusual statuses can eject its pod. The caller holds the lock.
+func (p *Pick) noteStatus(now time.Duration, o degraded.Outcome) {
+	switch {
+	case p.service.failuresOnly, p.differed, o == degraded.Reached:
+	case o == degraded.Served:
+		p.Pod.statuses.run = 0
+	default:
+		p.differed = true
+		p.Pod.statuses.add(now, p.session)
 	}
 }

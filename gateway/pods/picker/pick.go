@@ -28,8 +28,8 @@ type Pick struct {
 	affinity, alone bool
 	// plain is a TCP connection, which no timeout would free from a frozen pod. unreached says that Dial has failed.
 	plain, unreached bool
-	// served and failed are what the pod's failures have been told of the call.
-	served, failed bool
+	// served, failed and differed are what the pod's failures and statuses have been told of the call.
+	served, failed, differed bool
 	// session is the key of the call's session, and pinned the pod that its cookie names, if the table has that.
 	session uint64
 	pinned  *Pod
@@ -102,8 +102,8 @@ func (w *Watch) Preferred(served *table.Served) []string {
 // begin gives the call to p.Pod. The caller holds the lock.
 func (p *Pick) begin(now time.Duration) {
 	p.call = p.Pod.health.Begin(now, degraded.Kind{})
-	if f := &p.Pod.failures; f.general && p.Pod.health.State() == degraded.Trusted {
-		f.general = false
+	if p.Pod.health.State() == degraded.Trusted {
+		p.Pod.failures.general, p.Pod.statuses.general = false, false
 	}
 	p.excuseLag()
 	p.Pod.load++

@@ -27,6 +27,8 @@ type Pod struct {
 	marks       rank // what the table, the health check and the probes say
 	closedUntil time.Duration
 	failures    failures
+	// statuses are the answers such as 401 and 404, where those can eject a pod. Many are usual, so they would hide whose the failures are.
+	statuses failures
 }
 
 // Port is the one in its Address.

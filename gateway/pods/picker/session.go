@@ -92,6 +92,9 @@ func (s *service) pickForSession(key uint64, pinned *Pod, avoid []uint32, now ti
 func (p *Pod) takesSession(key uint64, failuresOnly bool, now time.Duration) bool {
 	stays := func() bool {
 		state := p.health.State()
+		if p.health.Differs() {
+			return p.statuses.spares(key, state, now)
+		}
 		return failuresOnly && state != degraded.Trusted && p.failures.excused() || p.failures.spares(key, state, now)
 	}
 	chance := rand.Float64()

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
@@ -168,5 +169,26 @@ func TestOneUsersErrorDoesNotMakeALaterTimeoutALongOutage(t *testing.T) {
 	}
 	if f.fail(30*time.Second+affinityProbeTimeout, false); !f.lasts() {
 		t.Error("the pod keeps its sessions")
+	}
+}
+
+func TestOnlyTheUsersThatGetUnusualStatusesLeaveAPod(t *testing.T) {
+	t.Parallel()
+	for _, o := range []degraded.Outcome{degraded.Unauthorized, degraded.NotFound, degraded.Rejected, degraded.Redirected} {
+		s := newShop(t)
+		s.served.Degraded.Action = federation.DegradedMove
+		s.until(degraded.Held, func() {
+			for range 5 {
+				s.call(1, o)
+			}
+			s.browse(degraded.Served)
+		})
+		s.browse(degraded.Served)
+		for _, session := range []uint64{11, 13, 15} {
+			s.call(session, o)
+		}
+		if s.call(17, o) == a && s.call(17, o) == a { // one may be a trial
+			t.Errorf("the outcome %d has spread, and the fourth session has stayed", o)
+		}
 	}
 }
