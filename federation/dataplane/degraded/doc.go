@@ -30,6 +30,7 @@
 // signal that is more frequent here than in the baseline. A proof is the statistic of a G-test.
 //
 // A policy with FailuresOnly narrows what makes a class Suspected (failures.go), and reports the rest (report.go).
+// Sessions that have returned stay if a step fails for one or two other clients (bystanders.go).
 // Displaced connections return in steps of their own (recovery.go, patience.go). Among many pods, "there" is a sample (large.go).
 //
 // The package owns these decisions. It leaves to its callers what a call's outcome is, which targets are allowed, and

@@ -44,6 +44,7 @@ func (h *hold) enter(now time.Duration, s State) {
 	case t.removed || t.degraded() == was:
 	case was:
 		t.group.degraded--
+		t.bystanders = bystanders{}
 	default:
 		t.group.degraded++
 	}

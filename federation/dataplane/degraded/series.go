@@ -212,16 +212,21 @@ func (s *series) idleEvidence(now time.Duration) federation.Degradation {
 
 // isBystander says whether fewer than few clients have had the symptoms since the onset, and the call is of none of them.
 func (s *series) isBystander(k Kind, symptoms signals, onset, limit, now time.Duration) bool {
-	clients := make([]uint32, 0, few)
+	clients := s.appendClients(make([]uint32, 0, few), symptoms, onset, limit, now)
+	return len(clients) < few && !slices.Contains(clients, k.Client)
+}
+
+// appendClients appends the further clients that have had the symptoms since the onset, until there are few.
+func (s *series) appendClients(clients []uint32, symptoms signals, onset, limit, now time.Duration) []uint32 {
 	for _, call := range s.log.Since(onset) {
-		if waited, o := call.At(now); call.Pooled || !symptoms.Cover(o, waited > limit) || slices.Contains(clients, call.Kind.Client) {
-			continue
+		if len(clients) >= few {
+			break
 		}
-		if clients = append(clients, call.Kind.Client); call.Kind.Client == k.Client || len(clients) == few {
-			return false
+		if waited, o := call.At(now); !call.Pooled && symptoms.Cover(o, waited > limit) && !slices.Contains(clients, call.Kind.Client) {
+			clients = append(clients, call.Kind.Client)
 		}
 	}
-	return true
+	return clients
 }
 
 // Neighbors are the clusters that have calls of their own, such as those of one tier. They often fall unhealthy together.

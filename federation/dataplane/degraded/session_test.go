@@ -99,3 +99,73 @@ func TestSessionsLeaveAClusterThatFailsThemAllAsSoonAsOtherCalls(t *testing.T) {
 		}
 	}
 }
+
+// returningUsers are 40 users whose calls routing gives back to their home, after the standby has served them.
+type returningUsers struct {
+	home, standby *degraded.Target
+	dice          *rand.Rand
+	now           time.Duration
+}
+
+func newReturningUsers(seed uint64) *returningUsers {
+	g := degraded.NewGroup(degraded.DefaultConfig())
+	g.SetPolicy(byDefault)
+	return &returningUsers{home: g.Add("home"), standby: g.Add("standby"), dice: rand.New(rand.NewPCG(seed, 4))}
+}
+
+// serve has a target serve calls of all users for 5 s.
+func (u *returningUsers) serve(at *degraded.Target) {
+	for i := range uint32(100) {
+		u.now += 50 * time.Millisecond
+		at.Begin(u.now, degraded.Kind{Client: 1 + i%40}).End(u.now+time.Millisecond, degraded.Served)
+	}
+}
+
+// call says whether a user's call stays at home, and ends it with the outcome for the cluster that gets it.
+func (u *returningUsers) call(user uint32, atHome, atStandby degraded.Outcome) (stays bool) {
+	u.now += 50 * time.Millisecond
+	kind, at, outcome := degraded.Kind{Client: user, Write: u.dice.IntN(3) == 0}, u.standby, atStandby
+	if stays = u.home.TakesSession(u.now, degraded.Own, kind, u.dice.Float64(), float64(user-1)/40); stays {
+		at, outcome = u.home, atHome
+	}
+	at.Begin(u.now, kind).End(u.now+time.Millisecond, outcome)
+	return stays
+}
+
+func TestOneUsersFailuresInAReturnSendNoOtherSessionBack(t *testing.T) {
+	for seed := range uint64(40) {
+		u, failing := newReturningUsers(seed), 1+uint32(seed)
+		u.serve(u.home)
+		u.serve(u.standby)
+		u.home.Returning(u.now)
+		outcome := []degraded.Outcome{degraded.Failed, degraded.Throttled}[seed%2]
+		for u.now < 3*time.Minute {
+			if user := 1 + u.dice.Uint32N(40); user == failing || u.dice.IntN(4) == 0 {
+				u.call(failing, outcome, outcome)
+			} else if !u.call(user, degraded.Served, degraded.Served) {
+				t.Fatalf("seed %d: user %d has gone to the standby at %s", seed, user, u.now)
+			}
+		}
+	}
+}
+
+func TestSessionsGoBackFromAStepThatFailsManyOfThem(t *testing.T) {
+	for seed := range uint64(40) {
+		u, away := newReturningUsers(seed), 0
+		u.serve(u.home)
+		u.serve(u.standby)
+		u.home.Returning(u.now)
+		for u.home.State() == degraded.Trusted && u.now < time.Minute { // at first only one user fails
+			u.call(40, degraded.Failed, degraded.Served)
+			u.call(1+u.dice.Uint32N(39), degraded.Served, degraded.Served)
+		}
+		for range 400 {
+			if !u.call(1+u.dice.Uint32N(40), []degraded.Outcome{degraded.Served, degraded.Failed}[u.dice.IntN(2)], degraded.Served) {
+				away++
+			}
+		}
+		if away < 100 {
+			t.Errorf("seed %d: only %d of 400 calls have gone to the standby", seed, away)
+		}
+	}
+}

@@ -43,6 +43,7 @@ type Target struct {
 	recall           recall
 	lives            lives
 	patience         patience
+	bystanders       bystanders
 	served           time.Duration // when the latest answer came
 	failed           time.Duration // when the latest call failed
 	firstCall        time.Duration // when the first call began
@@ -87,7 +88,8 @@ func (t *Target) TakesSession(now time.Duration, turn Turn, k Kind, chance, plac
 	if !trial && c.state != Suspected {
 		chance = place
 	}
-	return t.takes(now, turn, k, chance, true) && (trial || place >= t.class(!k.Write).part)
+	takes := t.takes(now, turn, k, chance, true) && (trial || place >= t.class(!k.Write).part)
+	return turn == Own && t.keepsBystander(now, k, place) || takes
 }
 
 // State is the target's state at the latest call: that of the class of which more has moved.

@@ -52,6 +52,9 @@ type decision struct {
 // It says whether there was anything to do.
 func (c *class) apply(now time.Duration, d decision) bool {
 	q, g := &c.evaluation, c.group
+	if d.action == stepBack || d.action == leave && c.state == Shifting {
+		c.target.keepReturned(cmp.Or(d.onset, c.onset))
+	}
 	if c.state == Trusted && (d.action == suspect || d.action == leave || d.action == stepBack) {
 		g.untrusted = append(g.untrusted, c)
 		c.limit, c.comparison, c.detection.change = d.limit, comparison{floor: d.limit}, change{}
