@@ -3,6 +3,7 @@ package endpoint
 import (
 	"cmp"
 	"context"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -38,7 +39,7 @@ func (w Wait) DialOwn(ctx context.Context, address string, budget time.Duration)
 		if c, err = w.try(ctx, address, timeout); err == nil {
 			break
 		}
-		if over = w.Over(err); over || !timedOut(err) {
+		if over = w.Over(err); over || !os.IsTimeout(err) {
 			break
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"net"
 	"net/netip"
+	"os"
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/socket"
@@ -73,18 +73,13 @@ func (w Wait) dial(ctx context.Context, endpoints []string, start int) (*socket.
 			if last = err; w.Over(err) {
 				return nil, err
 			}
-			if timedOut(err) && patience < w.Patience {
+			if os.IsTimeout(err) && patience < w.Patience {
 				silent = append(silent, at)
 			}
 		}
 		endpoints, start = silent, 0
 	}
 	return nil, last
-}
-
-func timedOut(err error) bool {
-	var late net.Error
-	return errors.As(err, &late) && late.Timeout()
 }
 
 // try dials once. Nobody watches a short try: that would cost more than it saves.
