@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -20,13 +21,14 @@ func renameInSteps(want *discoveryv1.EndpointSlice, have []discoveryv1.EndpointS
 		return
 	}
 	wasReady := map[string]discoveryv1.Endpoint{}
-	addressOf := map[client.ObjectKey]string{}
+	readyPods := sets.New[client.ObjectKey]()
 	for _, e := range have[n].Endpoints {
 		if isReady(e) {
-			wasReady[e.Addresses[0]], addressOf[podOf(e)] = e, e.Addresses[0]
+			wasReady[e.Addresses[0]] = e
+			readyPods.Insert(podOf(e))
 		}
 	}
-	delete(addressOf, client.ObjectKey{})
+	readyPods.Delete(client.ObjectKey{})
 	var renamed []*discoveryv1.Endpoint
 	joining := false
 	for i := range want.Endpoints {
@@ -38,7 +40,7 @@ func renameInSteps(want *discoveryv1.EndpointSlice, have []discoveryv1.EndpointS
 			e.TargetRef, e.NodeName = old.TargetRef, old.NodeName
 			renamed = append(renamed, e)
 		case stays:
-		case addressOf[podOf(*e)] != "":
+		case readyPods.Has(podOf(*e)):
 			withdraw(e)
 		default:
 			joining = true
