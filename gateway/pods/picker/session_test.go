@@ -155,8 +155,8 @@ func TestSessionsLeaveAPodThatFailsThemAllAfterAPause(t *testing.T) {
 	for _, session := range []uint64{11, 13, 15} {
 		s.call(session, degraded.Failed)
 	}
-	if s.call(17, degraded.Failed) == a && s.call(17, degraded.Failed) == a { // one may be a trial
-		t.Error("the fourth session has stayed")
+	if s.call(17, degraded.Failed) == a && s.call(19, degraded.Failed) == a { // one may be a trial
+		t.Error("the other sessions have stayed")
 	}
 }
 
@@ -187,8 +187,8 @@ func TestOnlyTheUsersThatGetUnusualStatusesLeaveAPod(t *testing.T) {
 		for _, session := range []uint64{11, 13, 15} {
 			s.call(session, o)
 		}
-		if s.call(17, o) == a && s.call(17, o) == a { // one may be a trial
-			t.Errorf("the outcome %d has spread, and the fourth session has stayed", o)
+		if s.call(17, o) == a && s.call(19, o) == a { // one may be a trial
+			t.Errorf("the outcome %d has spread, and the other sessions have stayed", o)
 		}
 	}
 }
