@@ -71,6 +71,14 @@ const (
 	NeedsMove            MoveSetting = "degraded: Move"
 )
 
+// Quoted sets the setting off from the sentence around it.
+func (s MoveSetting) Quoted() string {
+	if s == NeedsLowerLatencyP99 {
+		return "a lower " + NeedsLatencyP99.Quoted()
+	}
+	return "`" + string(s) + "`"
+}
+
 // Advisory says that the calls have changed, but do not fail. Only the service's owner knows whether that is a fault.
 func (d Degradation) Advisory() bool {
 	return d.Needs != "" && d.Symptom != SymptomFailed && d.Symptom != SymptomAbandoned
@@ -89,7 +97,8 @@ const (
 
 // Veto is why a move was refused or taken back.
 type Veto struct {
-	// Cluster has got some of the calls, of which Share thousandths had the Symptom.
+	// Cluster has got some of the calls, of which Share thousandths had the Symptom. Like the figures of its
+	// Degradation, Share is of all calls, even if only one class has the symptom.
 	Cluster ClusterName
 	Symptom Symptom
 	Share   uint16
@@ -97,37 +106,39 @@ type Veto struct {
 	TakenBack bool `json:",omitempty"`
 }
 
-// String is such as "a move to us-west was refused: 40 % failed there".
+// String is such as "a move to us-west was refused: 40 % of calls failed there".
 func (v Veto) String() string {
 	verb, what := "refused", Degradation{Symptom: v.Symptom}.what()
 	if v.TakenBack {
 		verb = "taken back"
 	}
 	if v.Symptom == SymptomSlow {
-		what = "were slow"
+		what = "of calls were slow"
 	}
 	return fmt.Sprintf("a move to %s was %s: %s %s there", v.Cluster, verb, percent(v.Share), what)
 }
 
-// String gives the evidence, such as "41 % abandoned here, 0 % in us-west".
-func (d Degradation) String() string {
-	here := d.Finding() + " here"
+// Describe gives the evidence against a cluster, such as "41 % of calls got no answer in us-east, 0 % in us-west".
+func (d Degradation) Describe(cluster ClusterName) string {
+	text := d.Finding() + " in " + string(cluster)
 	if d.Only != "" {
-		here += " (only " + string(d.Only) + ")"
+		text += " (all of them " + string(d.Only) + ")"
 	}
-	if d.Needs != "" {
-		return here + "; a move needs " + string(d.Needs)
+	switch {
+	case d.Needs != "":
+		return text + "; calls move for this only if the RoutingPolicy has " + d.Needs.Quoted()
+	case d.Other != "":
+		return fmt.Sprintf("%s, %s in %s", text, percent(d.There), d.Other)
+	case d.Veto.Cluster != "":
+		return text + ", and no other cluster is known to do better; " + d.Veto.String()
 	}
-	if d.Other == "" && d.Veto.Cluster != "" {
-		return here + ", and no other cluster is known to do better; " + d.Veto.String()
-	}
-	if d.Other == "" {
-		return here + ", and no other cluster is known to do better"
-	}
-	return fmt.Sprintf("%s, %s in %s", here, percent(d.There), d.Other)
+	return text + ", and no other cluster is known to do better"
 }
 
-// Finding gives the evidence without the comparison, such as "41 % abandoned".
+// String is Describe for a cluster whose name is not at hand.
+func (d Degradation) String() string { return d.Describe("the target") }
+
+// Finding gives the evidence without a place or a comparison, such as "41 % of calls failed".
 func (d Degradation) Finding() string { return percent(d.Here) + " " + d.what() }
 
 // IsZero says that there is no evidence.
@@ -136,13 +147,13 @@ func (d Degradation) IsZero() bool { return d == Degradation{} }
 func (d Degradation) what() string {
 	switch d.Symptom {
 	case SymptomFailed:
-		return "failed"
+		return "of calls failed"
 	case SymptomAbandoned:
-		return "abandoned"
+		return "of calls got no answer"
 	case SymptomSlow:
-		return "slower than " + d.Limit.String()
+		return "of calls took longer than " + d.Limit.String()
 	case SymptomDifferent:
-		return "got an unusual status"
+		return "of calls got an unexpected status"
 	case SymptomIdle:
 		return "of connections carry no byte"
 	case SymptomLoss:
@@ -152,7 +163,7 @@ func (d Degradation) what() string {
 	case SymptomCheck:
 		return "of endpoints fail the health check"
 	}
-	return "bad" // a symptom of a later release
+	return "of calls went wrong" // a symptom of a later release
 }
 
 func percent(thousandths uint16) string { return WholePercent(float64(thousandths) / 1000) }

@@ -58,10 +58,10 @@ func TestByDefaultAChangeThatFailsNoCallIsOnlyReported(t *testing.T) {
 		}
 	}}
 	together(t, map[string]row{
-		"an old token is refused": {oldToken, gets, "unusual status here; a move needs failureCodes"},
-		"a backup slows it":       {takes(600 * time.Millisecond), gets, "here; a move needs objectives.latencyP99"},
-		"a queue runs empty":      {echoesAfter(2500 * time.Millisecond), connects(time.Minute), "here; a move needs objectives.latencyP99"},
-		"pools open ahead":        {echoesAfter(0), opensAhead, "carry no byte here; a move needs degraded: Move"},
+		"an old token is refused": {oldToken, gets, "unexpected status in the target; calls move for this only if the RoutingPolicy has `failureCodes`"},
+		"a backup slows it":       {takes(600 * time.Millisecond), gets, "in the target; calls move for this only if the RoutingPolicy has `objectives.latencyP99`"},
+		"a queue runs empty":      {echoesAfter(2500 * time.Millisecond), connects(time.Minute), "in the target; calls move for this only if the RoutingPolicy has `objectives.latencyP99`"},
+		"pools open ahead":        {echoesAfter(0), opensAhead, "carry no byte in the target; calls move for this only if the RoutingPolicy has `degraded: Move`"},
 	}, func(t *testing.T, c row) {
 		b := throughPair.brownout(t, c.change, httpExport{degraded: byDefault})
 		b.load(t, c.call)
@@ -114,7 +114,7 @@ func TestOneFailingMethodMovesNoGRPCCall(t *testing.T) {
 	b.split(t, 100)
 	b.near.ill.Store(true)
 	b.await(t, "the report", func() bool {
-		return strings.HasSuffix(b.evidence().String(), "failed here; a move needs degraded: Move")
+		return strings.HasSuffix(b.evidence().String(), "failed in the target; calls move for this only if the RoutingPolicy has `degraded: Move`")
 	})
 	b.wantNoMove(t)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestExplainAndStatusShowADegradedClusterWithItsEvidence(t *testing.T) {
-	const evidence = "41 % abandoned here, 0 % in us-west"
+	const evidence = "41 % of calls got no answer in us-east, 0 % in us-west"
 	s := explain.Service{Service: "shop/checkout", Port: 80, From: "eu-west", Goes: "us-west", Rule: "default", Candidates: []explain.Candidate{
 		{Cluster: "us-east", In: true, Reason: "Degraded", Share: 0.05, Want: 1, Degraded: &explain.Degraded{
 			Symptom: "Abandoned", Evidence: evidence, Here: 0.41, Better: "us-west", Moved: 0.95,

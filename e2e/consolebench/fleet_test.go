@@ -163,7 +163,7 @@ func (f *fleet) round() {
 func (f *fleet) calls(v *reconcile.View) *diagnosis.Report {
 	ports := slices.SortedFunc(maps.Keys(v.Decisions), federation.ServicePort.Compare)
 	random := rand.New(rand.NewPCG(2, 2))
-	out := &diagnosis.Report{Uncalled: explain.Diagnosis{Cause: explain.CauseNone, Finding: "No cause found."}, Pairs: map[federation.CallPair]table.PairCalls{}}
+	out := &diagnosis.Report{Uncalled: diagnosis.Analysis{Cause: explain.CauseNone}, Pairs: map[federation.CallPair]table.PairCalls{}}
 	for i, port := range ports {
 		for range 2 {
 			to, cluster := i+1+random.IntN(12), v.Self

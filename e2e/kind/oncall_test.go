@@ -75,7 +75,7 @@ func (s *onCallStory) hang(t *testing.T) {
 	shop(t).apply(consumer, fmt.Sprintf(binding, "owner", "kind: ClusterRole, name: admin"))
 	engineer, owner := asUser(t, "engineer"), asUser(t, "owner")
 	for command, text := range map[string]string{
-		"status": "MEMBER", "explain shop/stock": "No cause found", "latency": lost, "simulate --lose region=us-east": "WOULD GO TO",
+		"status": "MEMBER", "explain shop/stock -o json": `"finding": "Healthy`, "latency": lost, "simulate --lose region=us-east": "WOULD GO TO",
 	} {
 		ctlIn(consumer).With(engineer).AwaitText(t, command, text)
 	}

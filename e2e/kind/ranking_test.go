@@ -58,7 +58,7 @@ func rankingInstall(t *testing.T) {
 	awaitPodBehind(t, s.imported("web"), consumer+"/web")
 	lines, err := lab.Probe(t.Context(), consumer, "shop", "web", "get", "http://127.0.0.1:8080/hang")
 	story.Contains(t, must(t, lines, err)[0], "done")
-	ctlIn(consumer).Await(t, "explain shop/web", "fail the health check here, 0 % in "+backup)
+	ctlIn(consumer).Await(t, "explain shop/web", "fail the health check in "+consumer+", 0 % in "+backup)
 	awaitPodBehind(t, s.imported("web"), backup+"/web")
 }
 
@@ -66,7 +66,7 @@ func drainBesideFailing(t *testing.T) {
 	ctlIn(lost).Fails(t, "drain cluster "+backup, "shop/web fails its health check in "+consumer)
 	ctl(t, lost, "drain cluster --force", backup)
 	ctlIn(consumer).Await(t, "explain shop/web", "drained by")
-	ctlIn(consumer).Await(t, "explain shop/web", "fail the health check here, 0 % in "+backup)
+	ctlIn(consumer).Await(t, "explain shop/web", "fail the health check in "+consumer+", 0 % in "+backup)
 	awaitPodBehind(t, shop(t).imported("web"), backup+"/web")
 	ctl(t, lost, "undrain cluster", backup)
 }

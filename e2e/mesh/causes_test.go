@@ -239,7 +239,7 @@ func (s *scene) explainsSlowPods(t *testing.T) {
 	}
 
 	w.awaitNone(t, func() { w.east.set(taking(podTime)) }, explain.CausePodsSlow)
-	story.AwaitText(t, "No cause found", func() string { return owner(t, "explain "+w.id) })
+	story.AwaitText(t, "Healthy. ", func() string { return owner(t, "explain "+w.id) })
 }
 
 func (s *scene) explainsHungPods(t *testing.T) {

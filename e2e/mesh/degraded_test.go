@@ -69,22 +69,22 @@ func (s *scene) tellsDegraded(t *testing.T, w *watch) {
 		})
 	}
 	ill.Store(true)
-	s.author().Await(t, explain, "goes to us-east\n", "Degraded in us-east: ", "% failed here")
+	s.author().Await(t, explain, "goes to us-east\n", "Degraded in us-east: ", "% of calls failed in us-east")
 	s.author().AwaitFailure(t, "check --service shop/catalog", "shop/catalog:80 is degraded in us-east: ")
 	l := listenForBrowser(t)
 	go s.ForwardConsole(l, caller)
 	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
 	console.open(t, "")
-	console.Shows(t, "[data-topic=Health]", `us-east: degraded shop/catalog:80: \d+ % failed here`)
+	console.Shows(t, "[data-topic=Health]", `us-east: degraded shop/catalog:80: \d+ % of calls failed in us-east`)
 	console.Shows(t, "[data-topic=Traffic]", "1 service is degraded")
 	console.keep(t, "overview-degraded")
 
 	noError(t, caller.Apply(t.Context(), fmt.Sprintf(reportingPolicy, "Move")))
-	s.author().Await(t, explain, "goes to us-west", "% failed here, 0 % in us-west; ", "% of its traffic has moved")
-	s.author().Await(t, "status", "Degraded", "% failed here, 0 % in us-west")
-	console.Shows(t, ".events", `Traffic moved from us-east to us-west us-east: degraded \(\d+ % failed here, 0 % in us-west\)`)
+	s.author().Await(t, explain, "goes to us-west", "% of calls failed in us-east, 0 % in us-west; ", "% of its traffic has moved")
+	s.author().Await(t, "status", "Degraded", "% of calls failed in us-east, 0 % in us-west")
+	console.Shows(t, ".events", `Traffic moved from us-east to us-west us-east: degraded \(\d+ % of calls failed in us-east, 0 % in us-west\)`)
 	console.open(t, "services/shop/catalog")
-	console.Shows(t, "main", `goes to us-west .*us-east is degraded: \d+ % failed here, 0 % in us-west; .* of its traffic has moved`)
+	console.Shows(t, "main", `goes to us-west .*us-east is degraded: \d+ % of calls failed in us-east, 0 % in us-west; .* of its traffic has moved`)
 	console.keep(t, "service-degraded")
 	east := observe.Series{"observer": "eu-west", "peer": "us-east"}
 	for _, want := range []expected{

@@ -36,7 +36,7 @@ func (s *scene) leavesByHealthCheck(t *testing.T) {
 
 	check("/busy?at=us-east")
 	servedBy("us-west")
-	says("100 % of endpoints fail the health check here, 0 % in us-west", func() string {
+	says("100 % of endpoints fail the health check in us-east, 0 % in us-west", func() string {
 		out, _ := s.ctl(t, "eu-west", "explain", "shop/checkout")
 		return out
 	})

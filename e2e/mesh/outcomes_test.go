@@ -1,6 +1,7 @@
 package mesh_test
 
 import (
+	"cmp"
 	"bufio"
 	"errors"
 	"fmt"
@@ -247,7 +248,7 @@ func (s *scene) explainsAFewSlowCalls(t *testing.T) {
 		}
 		taking(podTime)(rw, r)
 	})
-	if d := w.awaitSentence(t, "eu-west", time.Minute, "", "Slow in the pods in us-east", "of the tries", "take about"); !d.Advisory {
+	if d := w.awaitSentence(t, "eu-west", time.Minute, "", "Slow in the pods in us-east", "of the attempts", "take about"); !d.Advisory {
 		t.Errorf("it is no advisory: %+v", d)
 	}
 }
@@ -297,7 +298,7 @@ func (s *scene) explainsBusyConnections(t *testing.T) {
 		})
 	}
 	eventually(t, time.Minute, func() string {
-		if d := w.diagnosis(t); !strings.HasPrefix(d.Finding, "4 of 4 open connections from eu-west have been busy") {
+		if d := w.diagnosis(t); !strings.HasPrefix(cmp.Or(d.Observed, d.Finding), "4 of 4 open connections from eu-west have been busy") {
 			<-time.After(2 * time.Second) // each look starts a process
 			return d.String()
 		}

@@ -68,7 +68,7 @@ func (s *scene) namesMistakes(t *testing.T) {
 	awaitFirstLine(t, s.administrator("us-west"), w.id, typo) // it lacks the object
 	awaitFirstLine(t, owner, w.id, typo+`.*\(written at `)
 	w.setPolicy(t, eastFirst)
-	story.AwaitText(t, explain.AsUsual, func() string { return owner(t, "explain "+w.id) })
+	story.AwaitText(t, "Healthy. This cluster's calls are as usual", func() string { return owner(t, "explain "+w.id) })
 
 	elsewhere := &webService{scene: s, namespace: w.namespace + "-east"}
 	elsewhere.apply(t, "us-east", "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+elsewhere.namespace+"}}")
@@ -147,7 +147,7 @@ func (s *scene) agreesAfterCure(t *testing.T) {
 	w.call(t, "eu-west", 10, 0)
 	w.awaitDiagnosis(t, func(explain.Diagnosis) bool { return w.east.calls.Load() > 150 })
 	w.east.set(taking(time.Hour))
-	w.author().AwaitFailure(t, "check --service "+w.id, "FAIL  degraded", "abandoned")
+	w.author().AwaitFailure(t, "check --service "+w.id, "FAIL  degraded", "of calls got no answer in us-east")
 	hung := w.east.calls.Load()
 	w.awaitDiagnosis(t, func(explain.Diagnosis) bool { return w.east.calls.Load() > hung+300 }) // the evidence must outlast the cure
 	w.east.set(taking(usual))
@@ -156,13 +156,13 @@ func (s *scene) agreesAfterCure(t *testing.T) {
 		out := s.administrator("eu-west")(t, "check --service "+w.id)
 		degraded := strings.Contains(out, w.id+":80 is degraded")
 		switch {
-		case strings.HasPrefix(out, "No try fails at us-east any more"):
+		case strings.HasPrefix(out, "No call fails in us-east any more"):
 			if recovering++; strings.Contains(out, "FAIL  degraded") {
 				t.Errorf("check fails for a cluster that has recovered:\n%s", out)
 			}
-		case strings.HasPrefix(out, "No cause found") && degraded:
+		case strings.HasPrefix(out, "Healthy") && degraded:
 			t.Errorf("the sentence and check disagree:\n%s", out)
-		case strings.HasPrefix(out, "No cause found"):
+		case strings.HasPrefix(out, "Healthy"):
 			return ""
 		}
 		<-time.After(time.Second) // each attempt starts a process

@@ -73,7 +73,7 @@ func (a Answers) String() string {
 		parts = append(parts, count(int(a.Left), "caller", "callers")+" left before an answer")
 	}
 	if retried := int(a.FailedTries) - int(a.Failed); retried > 0 {
-		parts = append(parts, count(retried, "failed try was", "failed tries were")+" retried")
+		parts = append(parts, count(retried, "failed attempt was", "failed attempts were")+" retried")
 	}
 	return strings.Join(parts, "; ")
 }

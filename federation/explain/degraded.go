@@ -11,7 +11,7 @@ import (
 // Degraded is the evidence that a candidate serves badly.
 type Degraded struct {
 	Symptom federation.Symptom `json:"symptom"`
-	// Evidence has the figures in words, such as "41 % abandoned here, 0 % in us-west".
+	// Evidence has the figures in words, such as "41 % of calls got no answer in us-east, 0 % in us-west".
 	Evidence string `json:"evidence"`
 	// LimitMS is the time that the symptoms Slow and Queueing refer to.
 	LimitMS float64 `json:"limitMs,omitempty"`
@@ -56,14 +56,22 @@ func stays(d *routing.Decision) string {
 	return ""
 }
 
+// StaysSetting is Stays as a policy writes it, set off from the sentence around it.
+func (s Service) StaysSetting() string {
+	if s.Mode != "" && s.Mode != string(federation.ModeAutomatic) {
+		return "`mode: " + s.Mode + "`"
+	}
+	return "`" + s.Stays + "`"
+}
+
 // degradedOf converts evidence, and returns nil for none.
-func degradedOf(d federation.Degradation) *Degraded {
+func degradedOf(cluster federation.ClusterName, d federation.Degradation) *Degraded {
 	if d.IsZero() {
 		return nil
 	}
 	out := &Degraded{
 		Only: d.Only, Needs: d.Needs, Advisory: d.Advisory(),
-		Symptom: d.Symptom, Evidence: d.String(), LimitMS: Millis(d.Limit),
+		Symptom: d.Symptom, Evidence: d.Describe(cluster), LimitMS: Millis(d.Limit),
 		Here: float64(d.Here) / 1000, There: float64(d.There) / 1000, Better: string(d.Other), Moved: float64(d.Moved) / 1000,
 	}
 	if d.Veto.Cluster != "" {
@@ -78,9 +86,9 @@ func (s Service) DegradedText(c Candidate) string {
 	case d == nil:
 		return ""
 	case d.AgeMS > 0:
-		return fmt.Sprintf("%s; the last failed try was %s ago", s.degradedText(c), (time.Duration(d.AgeMS) * time.Millisecond).Round(time.Second))
+		return fmt.Sprintf("%s; the last failure was %s ago", s.degradedText(c), (time.Duration(d.AgeMS) * time.Millisecond).Round(time.Second))
 	case d.Symptom == federation.SymptomFailed && s.Answers != nil && s.Answers.Calls > 0 && s.Answers.Failed == 0:
-		return s.degradedText(c) + "; these are tries, and no call has failed"
+		return s.degradedText(c) + "; retries have hidden these failures from all callers"
 	}
 	return s.degradedText(c)
 }
@@ -92,9 +100,9 @@ func (s Service) degradedText(c Candidate) string {
 	case c.Share == 0:
 		return d.Evidence + "; it gets no traffic"
 	case s.Stays != "":
-		return fmt.Sprintf("%s; traffic stays because of %s", d.Evidence, s.Stays)
+		return fmt.Sprintf("%s; traffic stays because the RoutingPolicy has %s", d.Evidence, s.StaysSetting())
 	case d.Needs == federation.NeedsMove && !d.Advisory && s.HTTP != nil && s.HTTP.NoEffect == "":
-		return d.Evidence + ", or http.reads for the gRPC calls and POSTs that change nothing"
+		return d.Evidence + ", or `http.reads` for the gRPC calls and POSTs that change nothing"
 	case d.Better != "":
 		return d.Evidence + "; no traffic has moved"
 	}

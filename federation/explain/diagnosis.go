@@ -42,6 +42,21 @@ const (
 // Detail narrows a Cause down to one fact, such as "ConnectionRefused". Later releases may add values.
 type Detail string
 
+// Evidence is what the gateways have seen of a port's calls, where these show no cause. Later releases may add values.
+type Evidence string
+
+// The kinds of evidence.
+const (
+	// EvidenceAsUsual means that calls have ended in the last 10 s, and were like those before.
+	EvidenceAsUsual Evidence = "AsUsual"
+	// EvidenceNoCalls means that none has ended.
+	EvidenceNoCalls Evidence = "NoCalls"
+	// EvidenceOnlyBytes means that open connections are in use, and that gateways cannot read them.
+	EvidenceOnlyBytes Evidence = "OnlyBytes"
+	// EvidenceNoReports means that no gateway reports to the operator.
+	EvidenceNoReports Evidence = "NoReports"
+)
+
 // OfPods says whether the pods are at fault.
 func (c Cause) OfPods() bool { return c == CausePodsFail || c == CausePodsHang || c == CausePodsSlow }
 
@@ -53,6 +68,8 @@ type Diagnosis struct {
 	Cause Cause `json:"cause"`
 	// Detail is absent where no more is known than Cause says.
 	Detail Detail `json:"detail,omitempty"`
+	// Evidence is absent where a cause is found, or where no cluster can take calls.
+	Evidence Evidence `json:"evidence,omitempty"`
 	// Advisory marks a cause that is worth knowing and is no failure. Failing is 0 then, and `check --strict` passes.
 	Advisory bool `json:"advisory,omitempty"`
 	// Cluster is where the cause lies, if it lies in one. Drill is the one that injects it, if any does.
@@ -61,6 +78,8 @@ type Diagnosis struct {
 	// Finding is the cause with its evidence, and Next the step to take, both in whole sentences.
 	Finding string `json:"finding"`
 	Next    string `json:"next,omitempty"`
+	// Observed is set if Finding begins by calling the port healthy. It is the rest of Finding.
+	Observed string `json:"observed,omitempty"`
 	// Failing is the part of the calls that have failed or got no answer for this cause, 0 to 1.
 	Failing float64 `json:"failing,omitempty"`
 	// Share is the part of the tries at Cluster that have failed, got no answer or were rejected, 0 to 1, whether their calls did or not.

@@ -304,7 +304,7 @@ func service(d routing.Decision) Service {
 			Verdict: string(c.Verdict.Kind), VerdictCause: c.Verdict.Cause, VerdictAgeMS: c.Verdict.Age.Milliseconds(),
 			RTTMS: Millis(c.Verdict.RTT), Order: c.Order,
 			Capacity: c.Capacity, LoadPerMille: perMille(c.Load), ErrorsPerMille: perMille(c.Errors), Zones: zones(c.Zones),
-			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000, Degraded: degradedOf(c.Degraded), Held: c.Held, Behind: c.Behind,
+			Share: float64(c.Share) / 1000, Want: float64(c.Want) / 1000, Degraded: degradedOf(c.Cluster, c.Degraded), Held: c.Held, Behind: c.Behind,
 		})
 	}
 	return s

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -38,25 +39,14 @@ const (
 	DetailImport Detail = "ImportNotReady"
 )
 
-// AsUsual is the finding of an import without a cause, as its condition CallsHealthy has it.
-const AsUsual = "No cause found: this cluster's calls are as usual, or there are none."
-
-// OnlyBytes is AsUsual for a port that has had busy connections which gateways cannot read. It stays true while they are idle.
-const OnlyBytes = "No cause found, but gateways see only the bytes of this service's open connections: not the requests, how long each takes, or which fail."
-
 // NamesState says whether a diagnosis without a cause begins with a state of the control plane.
 func (d *Diagnosis) NamesState() bool {
 	return d.Cause == CauseNone && d.Detail != "" && d.Detail != DetailConnectionsBusy
 }
 
-// LedBy puts whole sentences before a finding, which then no longer says that nothing was found.
-func LedBy(sentences, finding string) string {
-	for _, verdict := range []string{"No cause found: ", "No cause found, but ", "Nothing to judge: "} {
-		if rest, found := strings.CutPrefix(finding, verdict); found && rest != "" {
-			finding = strings.ToUpper(rest[:1]) + rest[1:]
-		}
-	}
-	return strings.TrimSpace(sentences + " " + finding)
+// LeadWith puts a graver finding and its next step first. The diagnosis then no longer calls the port healthy.
+func (d *Diagnosis) LeadWith(finding, next string) {
+	d.Finding, d.Observed, d.Next = strings.TrimSpace(finding+" "+cmp.Or(d.Observed, d.Finding)), "", next
 }
 
 // Written is the remark on a text that was read from a condition; empty if its time is unknown.
@@ -102,6 +92,7 @@ const (
 // Lead puts the finding of an import that is not ready before a diagnosis that names no cause.
 func (i Import) Lead(d *Diagnosis) {
 	if i.Reason == ImportNotReady && d != nil && (d.Cause == CauseNone || d.Cause == CauseUndecided) {
-		d.Cause, d.Detail, d.Finding, d.Next = CauseUndecided, DetailImport, LedBy(i.Finding, d.Finding), i.Next
+		d.Cause, d.Detail = CauseUndecided, DetailImport
+		d.LeadWith(i.Finding, i.Next)
 	}
 }

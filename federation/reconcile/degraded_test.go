@@ -78,7 +78,7 @@ func TestStatusAndExplainShowADegradedTargetAndTheTableStays(t *testing.T) {
 		if s.Goes != "us-east" || c.Reason != "Degraded" || c.Share != 0.05 || c.Want != 1 || s.Candidates[1].Share != 0.95 {
 			t.Errorf("got %+v", s)
 		}
-		if got := s.DegradedText(c); got != "41 % abandoned here, 0 % in us-east; 95 % of its traffic has moved" {
+		if got := s.DegradedText(c); got != "41 % of calls got no answer in us-west, 0 % in us-east; 95 % of its traffic has moved" {
 			t.Error(got)
 		}
 	}
@@ -159,7 +159,7 @@ func TestTheModeAdviseAdvisesLeavingADegradedTarget(t *testing.T) {
 		t.Errorf("advice changed: %t, in %+v", out.AdviceChanged, d)
 	}
 	s := out.View.Status().Services[0]
-	if got := s.DegradedText(west(t, s)); got != "41 % abandoned here, 0 % in us-east; traffic stays because of mode Advise" {
+	if got := s.DegradedText(west(t, s)); got != "41 % of calls got no answer in us-west, 0 % in us-east; traffic stays because the RoutingPolicy has `mode: Advise`" {
 		t.Error(got)
 	}
 }

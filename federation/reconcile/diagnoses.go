@@ -48,29 +48,29 @@ type Diagnoser struct{ *View }
 
 // Diagnosis says why this cluster's calls to an imported port are slow or fail. known is false on a replica that does not lead.
 func (v Diagnoser) Diagnosis(port federation.ServicePort) (_ explain.Diagnosis, known bool) {
-	return v.diagnose(port, false)
+	return v.diagnose(port, diagnosis.Operator)
 }
 
 // OwnerDiagnosis is Diagnosis without what the owner of the port's namespace may not learn of other namespaces.
 func (v Diagnoser) OwnerDiagnosis(port federation.ServicePort) (_ explain.Diagnosis, known bool) {
-	return v.diagnose(port, true)
+	return v.diagnose(port, diagnosis.Owner)
 }
 
-func (v Diagnoser) diagnose(port federation.ServicePort, forOwner bool) (_ explain.Diagnosis, known bool) {
+func (v Diagnoser) diagnose(port federation.ServicePort, audience diagnosis.Audience) (_ explain.Diagnosis, known bool) {
 	d, imported := v.Decisions[port]
 	switch {
 	case v.Diagnoses == nil || !imported:
 		return explain.Diagnosis{}, false
 	case d.Denied():
-		return diagnosis.NotImported(v.Self, port.Service, d.DeniedBy()), true
+		return diagnosis.Render(diagnosis.NotImported(v.Self, port.Service, d.DeniedBy()), audience), true
 	}
-	calls := v.Diagnoses.Of(port)
+	calls, forOwner := v.Diagnoses.Of(port), audience == diagnosis.Owner
 	if forOwner {
 		calls = v.Diagnoses.ForOwner(port)
 	}
-	state := v.portState(&d, &calls)
+	state := v.portState(&d, new(calls.Summary()))
 	state.ForOwner, state.Removed = forOwner, v.Diagnoses.Removed[port.Service]
-	return state.Tell(calls), true
+	return diagnosis.Render(state.Complete(calls), audience), true
 }
 
 // SplitHistory is where the time of a port's tries has gone in the last half hour. Read only.

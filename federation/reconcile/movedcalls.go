@@ -220,7 +220,7 @@ func (m *movedCalls) findings(decisions map[federation.ServicePort]routing.Decis
 			case rise.Text != "":
 				f.Failure, f.Writes = rise.Text+" before the move", rise.Writes
 			case c.Want > 0 && faults.failsOwnCalls(port.Service, &c) && failedAgo(gateways, port, c.Cluster, nil) <= oldEvidence:
-				f.Failure = "of the gateways' tries, " + c.Degraded.Finding()
+				f.Failure = c.Degraded.Finding() + " before retries"
 			case got == nil || min(got.larger().Read(), p.baseline.larger().Read()) < enoughCalls:
 				continue
 			default:

@@ -67,7 +67,7 @@ func (v *View) AddAnswers(services []explain.Service) {
 			for j := range s.Candidates {
 				exporters = append(exporters, federation.ClusterName(s.Candidates[j].Cluster))
 			}
-			s.Diagnosis = new(diagnosis.NotImported(federation.ClusterName(s.From), name, exporters))
+			s.Diagnosis = new(diagnosis.Render(diagnosis.NotImported(federation.ClusterName(s.From), name, exporters), diagnosis.Operator))
 		}
 		for _, c := range s.Candidates {
 			if c.Degraded != nil {

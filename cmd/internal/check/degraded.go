@@ -48,7 +48,7 @@ func degradedTarget(s explain.Service, c explain.Candidate) Result {
 	case c.Share == 0 || d.Moved > 0:
 		return found.fix("%s Traffic returns by itself.", repair)
 	case d.Needs != "":
-		return found.fix("%s If the other clusters give the same answers, set %s in the service's RoutingPolicy.", repair, d.Needs)
+		return found.fix("%s If the other clusters give the same answers, set %s in the service's RoutingPolicy.", repair, d.Needs.Quoted())
 	case d.Better != "":
 		return found.fix("%s To move the traffic now, run `causewayctl drain service %s --cluster %s`.", repair, s.Service, c.Cluster)
 	}

@@ -20,7 +20,7 @@ func TestADegradedTargetFailsTheCheckWhileItKeepsItsTraffic(t *testing.T) {
 		"nothing is better": {explain.Degraded{Symptom: federation.SymptomAbandoned}, 1, 1, "", "failed" + found + " | Check the pods"},
 		"the policy keeps it": {
 			explain.Degraded{Symptom: federation.SymptomFailed, Better: "c"}, 1, 1, "mode Manual",
-			"failed" + found + "; traffic stays because of mode Manual*causewayctl drain service shop/checkout --cluster b",
+			"failed" + found + "; traffic stays because the RoutingPolicy has `mode Manual`*causewayctl drain service shop/checkout --cluster b",
 		},
 		"it was left":   {explain.Degraded{Symptom: federation.SymptomSlow, Better: "c", Moved: 0.95}, 0.05, 1, "", "warning" + found + "; 95 % of its traffic has moved"},
 		"it stands by":  {explain.Degraded{Symptom: federation.SymptomCheck, Better: "c"}, 0, 0, "", "warning" + found + "; it gets no traffic"},

@@ -46,7 +46,10 @@ func diagnoseService(j judge, r *Report) (out []string) {
 func diagnosedPorts(j judge) []explain.Service {
 	if imported := j.Service.Import.Value; j.Status.Err != nil && imported != nil && !j.leaderless {
 		d := serviceimport.Recorded(imported)
-		d.Finding += explain.Written(d.At, j.Now)
+		written := explain.Written(d.At, j.Now)
+		if d.Finding += written; d.Observed != "" {
+			d.Observed += written
+		}
 		return []explain.Service{{Diagnosis: &d}}
 	}
 	ports := slices.DeleteFunc(slices.Clone(j.Status.Value.Services), func(s explain.Service) bool { return !j.concerns(s.Service) || s.Diagnosis == nil })
@@ -67,8 +70,7 @@ func ledByResult(d explain.Diagnosis, r *Report) explain.Diagnosis {
 		found, verb = slices.DeleteFunc(r.Results(Warning), func(one Result) bool { return one.Advisory || !slices.Contains(leadingWarnings, id(one.Check)) }), "warns"
 	}
 	if unfound && len(found) > 0 {
-		d.Finding = explain.LedBy(fmt.Sprintf("The check `%s` %s: %s.", found[0].Check, verb, strings.TrimSuffix(found[0].Message, ".")), d.Finding)
-		d.Next = found[0].Fix
+		d.LeadWith(fmt.Sprintf("The check `%s` %s: %s.", found[0].Check, verb, strings.TrimSuffix(found[0].Message, ".")), found[0].Fix)
 	}
 	return d
 }

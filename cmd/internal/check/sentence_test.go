@@ -47,7 +47,7 @@ func checkNames(t *testing.T) (names []id) {
 }
 
 func TestEachResultBeginsTheSentenceOrHasAReasonNotTo(t *testing.T) {
-	none := explain.Diagnosis{Cause: explain.CauseNone, Finding: "No cause found: 0 of 9 calls failed."}
+	none := explain.Diagnosis{Cause: explain.CauseNone, Finding: "Healthy. 0 of 9 calls failed.", Observed: "0 of 9 calls failed."}
 	sentence := func(d explain.Diagnosis, p problem) string {
 		return ledByResult(d, &Report{Groups: []Group{{Results: []Result{p.fix("Mend it.")}}}}).String()
 	}

@@ -36,10 +36,13 @@ func (c cause) harmless() bool {
 	return c.advisory && (c.kind.OfPods() || c.kind == explain.CauseDependency || c.detail == explain.DetailSomePods)
 }
 
-// toldCause is a cause with the shares of the calls and of the tries that it has struck.
+// toldCause is what a condition tells. With a cause it has the shares of the calls and of the tries that this has struck.
+// It is zero for calls that are as usual.
 type toldCause struct {
 	cause
 	calls, tries float64
+	// Without a cause, namesState says that it names a state of the control plane, and onlyBytes that gateways cannot read the calls.
+	namesState, onlyBytes bool
 }
 
 // outdatedBy says whether the cause is another now, or strikes a very different share. A share of tries that is 0 is unknown.
@@ -54,31 +57,33 @@ func differGreatly(was, is float64) bool {
 	return high-low >= 0.25 || high-low >= 0.15 && high >= 2*low || is >= 0.99 && was < 0.95
 }
 
-// toldCauses are the causes that this leader has written, by import. An import without a cause has no entry.
+// toldCauses are the causes that this leader has written, by import. An import whose calls are as usual has no entry.
 type toldCauses map[types.UID]toldCause
 
 // callsHealthy returns an import's condition with its cause, which is the gravest of its ports. Without one the message
 // names a state that the calls have not felt, if there is any.
 func callsHealthy(view *reconcile.View, i *mcs.ServiceImport) (out metav1.Condition, why toldCause, known bool) {
-	out = metav1.Condition{Type: api.ConditionCallsHealthy, Status: metav1.ConditionTrue, Reason: string(explain.CauseNone), Message: explain.AsUsual, ObservedGeneration: i.Generation}
+	out = metav1.Condition{Type: api.ConditionCallsHealthy, Status: metav1.ConditionTrue, Reason: string(explain.CauseNone), ObservedGeneration: i.Generation}
 	var worst explain.Diagnosis
 	for _, p := range i.Spec.Ports {
 		port := federation.ExportedPort{Port: uint16(p.Port), Protocol: federation.Protocol(p.Protocol)}.Of(nameOf(i)) //nolint:gosec // the schema bounds it
 		d, diagnosed := view.Diagnoser().OwnerDiagnosis(port)
 		known = known || diagnosed
 		switch {
-		case diagnosed && d.Graver(&worst):
-			worst, why = d, toldCause{cause{port.PortText(), d.Cause, d.Detail, d.Cluster, d.Drill, "", d.Advisory}, d.Failing, d.Share}
+		case !diagnosed:
+		case d.Graver(&worst):
+			worst, why = d, toldCause{cause: cause{port.PortText(), d.Cause, d.Detail, d.Cluster, d.Drill, "", d.Advisory}, calls: d.Failing, tries: d.Share}
 			if d.Root != nil {
 				why.root = fmt.Sprint(*d.Root)
 			}
-		case d.NamesState() && tellsNothing(out.Message):
-			out.Message = fmt.Sprintf("Port %s: %s", port.PortText(), d)
-		case d.Detail == explain.DetailConnectionsBusy && tellsNothing(out.Message):
-			out.Message = explain.OnlyBytes
+		case why.kind != "" || why.namesState:
+		case d.NamesState():
+			out.Message, why = fmt.Sprintf("Port %s: %s", port.PortText(), d), toldCause{namesState: true}
+		case !why.onlyBytes:
+			out.Message, why.onlyBytes = d.Finding, d.Evidence == explain.EvidenceOnlyBytes
 		}
 	}
-	if why == (toldCause{}) {
+	if why.kind == "" {
 		return out, why, known
 	}
 	out.Status, out.Reason, out.Message = metav1.ConditionFalse, string(why.kind), fmt.Sprintf("Port %s: %s", why.port, worst)
@@ -91,24 +96,24 @@ func callsHealthy(view *reconcile.View, i *mcs.ServiceImport) (out metav1.Condit
 	return out, why, known
 }
 
-// tellsNothing says whether a message names neither a cause nor a state.
-func tellsNothing(message string) bool {
-	return message == explain.AsUsual || message == explain.OnlyBytes
-}
-
 // update sets an import's condition in list if it is out of date, and returns what to call once that is written.
 // A first condition with nothing to tell waits for another write, so that an upgrade writes to no import.
 func (told toldCauses) update(view *reconcile.View, i *mcs.ServiceImport, list *[]metav1.Condition, writing bool, now time.Time) (written func()) {
 	is, why, known := callsHealthy(view, i)
 	was := meta.FindStatusCondition(i.Status.Conditions, api.ConditionCallsHealthy)
-	if !known || was == nil && is.Message == explain.AsUsual && !writing {
+	if !known || was == nil && why == (toldCause{}) && !writing {
 		return nil
 	}
 	if was != nil {
+		before := told[i.UID]
+		if why.kind == "" && was.Message == is.Message { // a new leader learns what an earlier one has written
+			before = why
+			told.note(i.UID, why)
+		}
 		// A message without a cause has no figures. A pool that falls idle is not worth a write.
-		same := was.Message == is.Message || was.Message == explain.OnlyBytes && is.Message == explain.AsUsual
-		current := was.Reason == is.Reason && !told[i.UID].outdatedBy(why) && (why != toldCause{} || same)
-		held := !tellsNothing(was.Message) && now.Sub(was.LastTransitionTime.Time).Abs() < causeHolds
+		same := was.Message == is.Message || before.onlyBytes && why == toldCause{}
+		current := was.Reason == is.Reason && !before.outdatedBy(why) && (why.kind != "" || same)
+		held := (was.Reason != string(explain.CauseNone) || before.namesState) && now.Sub(was.LastTransitionTime.Time).Abs() < causeHolds
 		if held || current && (was.ObservedGeneration == is.ObservedGeneration || !writing) {
 			return nil
 		}
@@ -116,10 +121,12 @@ func (told toldCauses) update(view *reconcile.View, i *mcs.ServiceImport, list *
 	is.LastTransitionTime = metav1.NewTime(now)
 	meta.RemoveStatusCondition(list, is.Type) // a new cause is a transition too
 	meta.SetStatusCondition(list, is)
-	return func() {
-		if told[i.UID] = why; why == (toldCause{}) {
-			delete(told, i.UID)
-		}
+	return func() { told.note(i.UID, why) }
+}
+
+func (told toldCauses) note(uid types.UID, why toldCause) {
+	if told[uid] = why; why == (toldCause{}) {
+		delete(told, uid)
 	}
 }
 

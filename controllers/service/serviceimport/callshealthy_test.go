@@ -20,15 +20,15 @@ import (
 func TestTheCauseIsWrittenOnlyWhenItChanges(t *testing.T) {
 	i := &mcs.ServiceImport{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "checkout", UID: "1"}, Spec: mcs.ServiceImportSpec{Ports: []mcs.ServicePort{{Port: 80}, {Port: 81}}}}
 	quiet, busy := federation.ServicePort{Service: nameOf(i), Port: 80}, federation.ServicePort{Service: nameOf(i), Port: 81}
-	none := explain.Diagnosis{Cause: explain.CauseNone}
-	slow := func(cluster, finding string) explain.Diagnosis {
-		return explain.Diagnosis{Cause: explain.CausePodsSlow, Cluster: cluster, Finding: finding}
+	none := diagnosis.Analysis{Cause: explain.CauseNone}
+	slow := func(cluster federation.ClusterName, finding diagnosis.Remark) diagnosis.Analysis {
+		return diagnosis.Analysis{Cause: explain.CausePodsSlow, Cluster: cluster, Facts: []diagnosis.Fact{finding}}
 	}
 	told, now := toldCauses{}, time.Unix(1e9, 0)
 	for _, step := range []struct {
 		name      string
 		after     time.Duration
-		diagnosis explain.Diagnosis
+		diagnosis diagnosis.Analysis
 		written   string // the beginning of the message; empty if nothing is
 	}{
 		{"no cause, after an upgrade", 0, none, ""},
@@ -36,13 +36,13 @@ func TestTheCauseIsWrittenOnlyWhenItChanges(t *testing.T) {
 		{"other figures", time.Minute, slow("us-east", "500 ms"), ""},
 		{"another cluster", time.Second, slow("us-west", "600 ms"), "Port 81: 600 ms"},
 		{"none, at once", time.Second, none, ""},
-		{"none, later", causeHolds, none, "No cause found"},
+		{"none, later", causeHolds, none, "Healthy. "},
 		{"none again", time.Minute, none, ""},
 	} {
 		now = now.Add(step.after)
 		view := &reconcile.View{
 			Decisions: map[federation.ServicePort]routing.Decision{quiet: {}, busy: {}},
-			Diagnoses: &diagnosis.Report{Uncalled: none, Ports: map[federation.ServicePort]explain.Diagnosis{busy: step.diagnosis}},
+			Diagnoses: &diagnosis.Report{Uncalled: none, Ports: map[federation.ServicePort]diagnosis.Analysis{busy: step.diagnosis}},
 		}
 		list := i.DeepCopy().Status.Conditions
 		written := told.update(view, i, &list, false, now)

@@ -33,8 +33,17 @@ func newConditionKeeper() *conditionKeeper {
 	}}
 }
 
+func remark(text string) []diagnosis.Fact { return []diagnosis.Fact{diagnosis.Remark(text)} }
+
+// managed is the import as the operator labels it.
+func (k *conditionKeeper) managed() *mcs.ServiceImport {
+	i := k.imported.DeepCopy()
+	i.Labels = map[string]string{api.LabelManagedBy: api.ManagedBy}
+	return i
+}
+
 // look plays one look at all imports, and returns the condition.
-func (k *conditionKeeper) look(calls explain.Diagnosis, route routing.Decision) (c *metav1.Condition, wrote bool) {
+func (k *conditionKeeper) look(calls diagnosis.Analysis, route routing.Decision) (c *metav1.Condition, wrote bool) {
 	k.now, route.Port = k.now.Add(routedEvery), federation.ServicePort{Service: nameOf(&k.imported), Port: 80}
 	view := &reconcile.View{Decisions: map[federation.ServicePort]routing.Decision{route.Port: route}, Diagnoses: &diagnosis.Report{Uncalled: calls}}
 	list := k.imported.DeepCopy().Status.Conditions
@@ -51,7 +60,7 @@ func TestTheConditionFollowsTheShareWithinItsBoundOnWrites(t *testing.T) {
 		k, ofCalls := newConditionKeeper(), rapid.Bool().Draw(t, "calls fail")
 		var last time.Time
 		for _, share := range rapid.SliceOfN(rapid.Float64Range(0.02, 1), 1, 20).Draw(t, "shares") {
-			d := explain.Diagnosis{Cause: explain.CausePodsReject, Share: share, Finding: fmt.Sprint(share)}
+			d := diagnosis.Analysis{Cause: explain.CausePodsReject, Share: share, Facts: remark(fmt.Sprint(share))}
 			if ofCalls {
 				d.Cause, d.Failing = explain.CausePodsFail, share
 			}
@@ -75,7 +84,7 @@ func TestTheConditionFollowsTheShareWithinItsBoundOnWrites(t *testing.T) {
 func TestASteadyShareIsWrittenOnce(t *testing.T) {
 	k, writes := newConditionKeeper(), 0
 	for i := range 100 {
-		if _, wrote := k.look(explain.Diagnosis{Cause: explain.CausePodsFail, Failing: 0.33 + 0.1*math.Sin(float64(i))}, routing.Decision{}); wrote {
+		if _, wrote := k.look(diagnosis.Analysis{Cause: explain.CausePodsFail, Failing: 0.33 + 0.1*math.Sin(float64(i))}, routing.Decision{}); wrote {
 			writes++
 		}
 	}
@@ -85,16 +94,17 @@ func TestASteadyShareIsWrittenOnce(t *testing.T) {
 }
 
 func TestAStateThatNoCallFeelsKeepsTheConditionTrue(t *testing.T) {
-	k, none := newConditionKeeper(), explain.Diagnosis{Cause: explain.CauseNone}
+	k, none := newConditionKeeper(), diagnosis.Analysis{Cause: explain.CauseNone}
 	route := routing.Decision{Candidates: []routing.Candidate{{Cluster: "us-west", In: true, Share: 1000}, {Cluster: "us-east", In: true, Reason: routing.ReasonDrained}}}
-	if c, _ := k.look(none, route); c.Status != metav1.ConditionTrue || !strings.HasPrefix(c.Message, "Port 80: us-east is drained; calls go to us-west.") {
+	if c, _ := k.look(none, route); c.Status != metav1.ConditionTrue || !strings.HasPrefix(c.Message, "Port 80: us-east is drained; calls go to us-west.") ||
+		Recorded(k.managed()).Detail != explain.DetailRecorded {
 		t.Errorf("got %v", c)
 	}
 	k.told, k.now = toldCauses{}, k.now.Add(time.Minute) // a new leader
 	if _, wrote := k.look(none, route); wrote {
 		t.Error("the same state is written again")
 	}
-	if c, _ := k.look(none, routing.Decision{}); c.Message != explain.AsUsual {
+	if c, _ := k.look(none, routing.Decision{}); c.Message != "Healthy. This cluster's calls are as usual, or there are none." || Recorded(k.managed()).Detail != "" {
 		t.Errorf("after the drain: %v", c)
 	}
 }
@@ -102,15 +112,15 @@ func TestAStateThatNoCallFeelsKeepsTheConditionTrue(t *testing.T) {
 func TestABusyPoolIsWrittenOnce(t *testing.T) {
 	k, writes := newConditionKeeper(), 0
 	for i := range 100 {
-		d := explain.Diagnosis{Cause: explain.CauseNone}
+		d := diagnosis.Analysis{Cause: explain.CauseNone}
 		if i%10 < 5 {
-			d.Detail, d.Finding = explain.DetailConnectionsBusy, fmt.Sprint(i, " connections are busy.")
+			d.Detail, d.Evidence, d.Facts = explain.DetailConnectionsBusy, explain.EvidenceOnlyBytes, remark(fmt.Sprint(i, " connections are busy."))
 		}
 		if _, wrote := k.look(d, routing.Decision{}); wrote {
 			writes++
 		}
 	}
-	if c, _ := k.look(explain.Diagnosis{Cause: explain.CauseNone}, routing.Decision{}); writes != 1 || c.Message != explain.OnlyBytes {
+	if c, _ := k.look(diagnosis.Analysis{Cause: explain.CauseNone}, routing.Decision{}); writes != 1 || Recorded(k.managed()).Evidence != explain.EvidenceOnlyBytes {
 		t.Errorf("%d writes, and then %v", writes, c)
 	}
 }
@@ -127,7 +137,7 @@ func TestOfTheAdvisoriesOnlyRejectedCallsAreUnhealthy(t *testing.T) {
 		{explain.CausePodsSlow, "", metav1.ConditionTrue},
 		{explain.CauseDependency, "", metav1.ConditionTrue},
 	} {
-		c, _ := newConditionKeeper().look(explain.Diagnosis{Cause: tc.cause, Detail: tc.detail, Advisory: true, Finding: "It is so."}, routing.Decision{})
+		c, _ := newConditionKeeper().look(diagnosis.Analysis{Cause: tc.cause, Detail: tc.detail, Advisory: true, Facts: remark("It is so.")}, routing.Decision{})
 		if c.Status != tc.want || c.Reason != string(tc.cause) || c.Message != "Port 80: It is so." {
 			t.Errorf("%s, %s: got %v", tc.cause, tc.detail, c)
 		}

@@ -14,6 +14,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
+	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -124,8 +125,15 @@ func Recorded(i *mcs.ServiceImport) explain.Diagnosis {
 		d.Finding = state.String()
 	case c != nil:
 		d.Cause, d.Finding, d.At = explain.Cause(c.Reason), c.Message, c.LastTransitionTime.UTC()
-		if d.Cause == explain.CauseNone && !tellsNothing(c.Message) {
-			d.Detail = explain.DetailRecorded
+		if d.Cause != explain.CauseNone {
+			break
+		}
+		// A condition has no field for a state. A healthy port's message never varies, so any other names one.
+		d.Detail = explain.DetailRecorded
+		for _, evidence := range []explain.Evidence{explain.EvidenceAsUsual, explain.EvidenceOnlyBytes} {
+			if healthy := diagnosis.Render(&diagnosis.Analysis{Cause: d.Cause, Evidence: evidence, At: d.At}, diagnosis.Owner); healthy.Finding == c.Message {
+				return healthy
+			}
 		}
 	default:
 		d.Finding = "No cause is recorded: none has been found yet."

@@ -24,7 +24,7 @@ func (r *rig) degrade(evidence federation.Degradation, failovers ...reconcile.Fa
 }
 
 func TestADegradedClusterIsShownWithItsEvidence(t *testing.T) {
-	const compared = "41 % abandoned here, 0 % in west"
+	const compared = "41 % of calls got no answer in east-1, 0 % in west"
 	r := newRig()
 	want := func(state routeState, evidence string) {
 		t.Helper()
@@ -37,7 +37,7 @@ func TestADegradedClusterIsShownWithItsEvidence(t *testing.T) {
 		}
 	}
 	r.degrade(federation.Degradation{Symptom: federation.SymptomAbandoned, Here: 410})
-	want(routeDegraded, "41 % abandoned here, and no other cluster is known to do better")
+	want(routeDegraded, "41 % of calls got no answer in east-1, and no other cluster is known to do better")
 	r.degrade(federation.Degradation{Symptom: federation.SymptomAbandoned, Here: 410, Other: "west", Moved: 950},
 		reconcile.FailoverEvent{ID: 1, At: time.Now(), From: "east-1", To: "west", Cause: "Degraded", Ports: []federation.ServicePort{checkout}})
 	want(routeMoved, compared)

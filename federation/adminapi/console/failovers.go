@@ -74,7 +74,7 @@ func causeOf(v *reconcile.View, f reconcile.FailoverEvent) cause {
 	if f.Cause == string(routing.ReasonDegraded) && len(f.Ports) > 0 {
 		for _, c := range v.Decisions[f.Ports[0]].Candidates {
 			if c.Cluster == f.From && !c.Degraded.IsZero() {
-				return cause{f.Cause, c.Degraded.String()}
+				return cause{f.Cause, c.Degraded.Describe(c.Cluster)}
 			}
 		}
 	}

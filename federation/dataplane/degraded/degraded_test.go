@@ -238,17 +238,17 @@ func TestAPolicyThatIsOffMovesNothingAndStillReports(t *testing.T) {
 	if r := w.run(time.Minute); !home(r) {
 		t.Errorf("%+v", r)
 	}
-	if d, _ := w.targets[0].Evidence(w.now); d.String() != "100 % abandoned here, and no other cluster is known to do better" {
+	if d, _ := w.targets[0].Evidence(w.now); d.String() != "100 % of calls got no answer in the target, and no other cluster is known to do better" {
 		t.Errorf("the evidence is %q", d)
 	}
 }
 
 func TestEvidence(t *testing.T) {
 	for want, servers := range map[string][]server{
-		"100 % abandoned here, 0 % in c1":      {hangs, well},
-		"100 % failed here, 0 % in c1":         {fails, well},
-		"100 % slower than 1s here, 0 % in c1": {always(2*time.Second, degraded.Served), well},
-		"100 % failed here, and no other cluster is known to do better; a move to c1 was refused: 100 % failed there": {fails, fails},
+		"100 % of calls got no answer in the target, 0 % in c1":                                                                                  {hangs, well},
+		"100 % of calls failed in the target, 0 % in c1":                                                                                         {fails, well},
+		"100 % of calls took longer than 1s in the target, 0 % in c1":                                                                            {always(2*time.Second, degraded.Served), well},
+		"100 % of calls failed in the target, and no other cluster is known to do better; a move to c1 was refused: 100 % of calls failed there": {fails, fails},
 		"": {hangs, hangs}, // it has never answered: these are long polls
 	} {
 		w := newWorld(1, 20, noPolicy, servers...)
@@ -335,7 +335,7 @@ func TestAOneWayServiceReturnsAfterRefusals(t *testing.T) {
 
 func TestAHangIsReportedBeforeAnyClientGivesUp(t *testing.T) {
 	for want, then := range map[string]server{
-		"100 % slower than 5s here, and no other cluster is known to do better": hangs,
+		"100 % of calls took longer than 5s in the target, and no other cluster is known to do better": hangs,
 		"": sometimes(0.8, always(30*time.Second, degraded.Served)), // long polls
 	} {
 		w := newWorld(1, 20, noPolicy, well)

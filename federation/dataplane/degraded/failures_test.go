@@ -192,9 +192,9 @@ func TestAFewClientsThatAllGetNoAnswerAreEvidence(t *testing.T) {
 
 func TestAChangeIsReportedWithItsSetting(t *testing.T) {
 	for want, changed := range map[string]server{
-		"100 % slower than 300ms here; a move needs objectives.latencyP99": slow,
-		"% got an unusual status here; a move needs failureCodes":          sometimes(0.15, always(0, degraded.Unauthorized)),
-		"100 % got an unusual status here; a move needs degraded: Move":    always(0, degraded.Redirected),
+		"100 % of calls took longer than 300ms in the target; calls move for this only if the RoutingPolicy has `objectives.latencyP99`": slow,
+		"% of calls got an unexpected status in the target; calls move for this only if the RoutingPolicy has `failureCodes`":            sometimes(0.15, always(0, degraded.Unauthorized)),
+		"100 % of calls got an unexpected status in the target; calls move for this only if the RoutingPolicy has `degraded: Move`":      always(0, degraded.Redirected),
 	} {
 		w := afterOnset(1, 5, 0, changed, well).under(byDefault)
 		for _, step := range []struct {

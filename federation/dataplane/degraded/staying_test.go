@@ -52,7 +52,7 @@ func TestAQuickAnswerOfAnotherKindIsNoSuccess(t *testing.T) {
 		for _, ill := range []server{slow, hangs, fails} {
 			w := afterOnset(1, 20, 0, ill, always(0, degraded.OfStatus(status)))
 			r := w.run(time.Minute)
-			if d := w.evidence(); r.movedPercent() > 1 || !strings.HasSuffix(d.String(), "a move to c1 was refused: 100 % got an unusual status there") {
+			if d := w.evidence(); r.movedPercent() > 1 || !strings.HasSuffix(d.String(), "a move to c1 was refused: 100 % of calls got an unexpected status there") {
 				t.Errorf("%d: %+v; %s", status, r, d)
 			}
 		}

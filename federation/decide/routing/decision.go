@@ -253,7 +253,7 @@ func (c *Candidate) sayApart() string {
 func (c *Candidate) sayCheck(s Step) Step {
 	switch {
 	case c.Degraded.Symptom == federation.SymptomCheck:
-		s.Value += "; " + c.Degraded.String()
+		s.Value += "; " + c.Degraded.Describe(c.Cluster)
 		s.Instead = "its endpoints pass the health check"
 	case c.Failing.Known:
 		s.Value += fmt.Sprintf("; %s fail the health check", percent(c.Failing.PerMille))

@@ -106,7 +106,7 @@ func TestTrafficLeavesAFailingClusterInOneStepAndReturnsByTheRamp(t *testing.T) 
 	f.until(2 * time.Second)
 	f.want(t, "2 s after the record", 0, 1000)
 	d := f.result.Decisions[port]
-	const says = "100 % of endpoints fail the health check here, 0 % in us-west"
+	const says = "100 % of endpoints fail the health check in us-east, 0 % in us-west"
 	if step := d.Steps(candidate(t, d, "us-east"))[routing.CheckHealth]; !strings.Contains(step.Value, says) || step.Instead != "its endpoints pass the health check" {
 		t.Errorf("the step is %+v", step)
 	}

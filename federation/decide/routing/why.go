@@ -53,7 +53,7 @@ func (d *Decision) Steps(c Candidate) []Step {
 	}
 	if !c.Degraded.IsZero() && c.Degraded.Symptom != federation.SymptomCheck {
 		out = append(out, Step{
-			Rule: "calls", Outcome: Degraded, Value: c.Degraded.String(), Origin: "our gateways", Age: ageless,
+			Rule: "calls", Outcome: Degraded, Value: c.Degraded.Describe(c.Cluster), Origin: "our gateways", Age: ageless,
 			Instead: c.name() + " serves well again",
 		})
 	}
@@ -121,7 +121,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 	CheckDrain: func(d *Decision, c *Candidate) Step {
 		s := Step{Rule: "drain", Value: "none", Origin: "policy store", Age: ageless}
 		if c.Drain != (federation.PolicyID{}) {
-			s.Value, s.Instead = "drained by "+c.Drain.String(), "the drain ends"
+			s.Value, s.Instead = fmt.Sprintf("drained by the Drain %s, created in %s", c.Drain.Name, c.Drain.Origin), "the drain ends"
 		} else if c.Held {
 			s.Value, s.Origin, s.Instead = "held after a failure", d.Source(federation.SettingFailback), fmt.Sprintf("`causewayctl failback %s`", d.Port.Service)
 		}

@@ -18,24 +18,24 @@ type chains struct {
 	callers  map[federation.ServiceName]symptoms
 	// waiting counts the calls that hang at the pods of this cluster, and so are in no port's counts.
 	waiting map[federation.ServiceName]float64
-	// ports has one imported port of each service; nil until a sentence needs it.
+	// ports has one imported port of each service; nil until a step needs it.
 	ports map[federation.ServiceName]federation.ServicePort
 }
 
 // suspect is what is known of a port before its calls are followed.
 type suspect struct {
 	port *port
-	own  explain.Diagnosis
+	own  Analysis
 	// heaviest is the finding behind own, and here the heaviest on the pods of this cluster. Each is zero without one.
 	heaviest, here finding
 	symptoms       symptoms
 	blames         []blame
 }
 
-// verdict is a port's diagnosis once its calls have been followed. forOwner is what its namespace may learn.
+// verdict is a port's analysis once its calls have been followed. forOwner is what its namespace may learn.
 type verdict struct {
-	diagnosis, forOwner explain.Diagnosis
-	at                  time.Duration
+	analysis, forOwner Analysis
+	at                 time.Duration
 }
 
 func newChains(t *Tracker, in *Input) *chains {
@@ -43,7 +43,7 @@ func newChains(t *Tracker, in *Input) *chains {
 }
 
 // add notes an examined port, whose symptoms were read before its baseline learned.
-func (c *chains) add(e *examination, own explain.Diagnosis, s symptoms) {
+func (c *chains) add(e *examination, own Analysis, s symptoms) {
 	one := &suspect{port: e.port, own: own, symptoms: s}
 	if len(e.findings) > 0 {
 		one.heaviest = slices.MaxFunc(e.findings, heavier)
@@ -75,7 +75,7 @@ func (c *chains) follow(out *Report) {
 			continue
 		}
 		v := c.verdict(port, s, out)
-		out.Ports[port], out.ForOwners[port] = v.diagnosis, v.forOwner
+		out.Ports[port], out.ForOwners[port] = v.analysis, v.forOwner
 	}
 	c.mentionDependencies(out)
 	for service, pairs := range c.pairs {
@@ -182,19 +182,19 @@ func (c *chains) verdict(port federation.ServicePort, s *suspect, out *Report) v
 	// Once its calls have moved away, a cluster gets a try only now and then. A verdict lasts until the next one.
 	if last := s.port.verdict; last != nil && s.here.cause != "" && s.symptoms.tries == 0 && c.in.Now-last.at <= trialsWithin {
 		v := *last
-		v.diagnosis.Failing, v.diagnosis.Splits = s.own.Failing, s.own.Splits
+		v.analysis.Failing, v.analysis.Splits = s.own.Failing, s.own.Splits
 		return v
 	}
 	s.port.verdict = nil
 	if len(s.blames) == 0 {
 		d := c.unblamed(port)
-		return verdict{diagnosis: d, forOwner: d}
+		return verdict{analysis: d, forOwner: d}
 	}
 	visited := map[federation.ServicePort]bool{port: true}
 	path := c.path(s.blames, visited)
 	if path == nil {
-		d := c.inCycle(port, s)
-		v := verdict{diagnosis: d, forOwner: d}
+		d := inCycle(port, s)
+		v := verdict{analysis: d, forOwner: d}
 		for other := range visited {
 			if other.Service.Namespace != port.Service.Namespace { // the cycle tells of that namespace's calls
 				v.forOwner = s.own
@@ -203,12 +203,12 @@ func (c *chains) verdict(port federation.ServicePort, s *suspect, out *Report) v
 		return v
 	}
 	root := path[len(path)-1].name.Port
-	rootDiagnosis := out.Of(root)
+	rootAnalysis := out.Of(root)
 	if c.suspects[root] != nil {
-		rootDiagnosis = c.unblamed(root)
+		rootAnalysis = c.unblamed(root)
 	}
-	v := verdict{diagnosis: c.blamed(port, path, &rootDiagnosis), at: c.in.Now}
-	v.forOwner = v.diagnosis
+	v := verdict{analysis: c.blamed(port, path, &rootAnalysis), at: c.in.Now}
+	v.forOwner = v.analysis
 	if i := slices.IndexFunc(path, func(b blame) bool { return b.name.Port.Service.Namespace != port.Service.Namespace }); i >= 0 {
 		v.forOwner = c.blamed(port, path[:i+1], nil)
 	}
@@ -220,11 +220,11 @@ func (c *chains) verdict(port federation.ServicePort, s *suspect, out *Report) v
 // controller. Nothing shows whether their callers suffer, so a troubled dependency is named, and not blamed.
 func (c *chains) mentionDependencies(out *Report) {
 	mentions := map[federation.ServiceName]*pair{}
-	worst := map[federation.ServiceName]explain.Diagnosis{}
+	worst := map[federation.ServiceName]Analysis{}
 	for service, pairs := range c.pairs {
 		for _, p := range pairs {
 			d, was := out.Of(p.name.Port), worst[service]
-			if c.callers[service].tries == 0 && p.seen == c.in.Now && decided(d.Cause) && d.Graver(&was) {
+			if c.callers[service].tries == 0 && p.seen == c.in.Now && decided(d.Cause) && d.Summary().Graver(new(was.Summary())) {
 				mentions[service], worst[service] = p, d
 			}
 		}
@@ -234,7 +234,9 @@ func (c *chains) mentionDependencies(out *Report) {
 	}
 	for port := range c.in.Decisions {
 		if p, d := mentions[port.Service], out.Of(port); p != nil && d.Cause == explain.CauseNone {
-			out.ForOwners[port], out.Ports[port] = d, c.mention(d, p, worst[port.Service])
+			out.ForOwners[port], d.Steps = d, worst[port.Service].Steps
+			d.addFacts(troubledDependency{dependencyFacts{port.Service.Namespace, p.name.Port.Service, worst[port.Service].Facts}, c.in.Self})
+			out.Ports[port] = d
 		}
 	}
 }

@@ -126,7 +126,7 @@ func (a *application) count(pair table.PairTarget, pod, link time.Duration, fail
 	report.Requests[pair.Port][pair.Cluster], report.Pairs[pair] = s, report.Pairs[pair].Plus(p)
 }
 
-func (a *application) step() *diagnosis.Report {
+func (a *application) step() report {
 	for range diagnosis.Interval / time.Second {
 		a.seconds = append(a.seconds[max(0, len(a.seconds)-9):], &table.GatewayReport{Requests: table.Requests{}, Pairs: table.Pairs{}})
 		for range a.rate {
@@ -161,10 +161,10 @@ func (a *application) step() *diagnosis.Report {
 			}
 		}
 	}
-	return a.tracker.Observe(&in)
+	return report{a.tracker.Observe(&in)}
 }
 
-func (a *application) after(d time.Duration) (last *diagnosis.Report) {
+func (a *application) after(d time.Duration) (last report) {
 	for range d / diagnosis.Interval {
 		last = a.step()
 	}
@@ -214,7 +214,7 @@ func TestPropertyADependencyThatAlwaysHasErrorsIsNotBlamed(t *testing.T) {
 				t.Fatal(d)
 			}
 		}
-		if a.timeout > 0 && (!d.Cause.OfPods() || !strings.Contains(d.Next, "unseen")) {
+		if a.timeout > 0 && (!d.Cause.OfPods() || !strings.Contains(d.Next, "does not see")) {
 			t.Fatalf("%s: %s", d.Cause, d)
 		}
 	})
@@ -263,8 +263,8 @@ func TestAnOwnerLearnsOnlyWhatItsPodsHaveGot(t *testing.T) {
 	a := newApplication(1, "shop/front", "shop/middle", "bank/ledger", "bank/vault")
 	a.after(time.Minute)
 	a.lastTier().fail = 1
-	report := a.after(20 * time.Second)
-	all, owner := report.Of(a.tiers[0].port), report.ForOwner(a.tiers[0].port)
+	got := a.after(20 * time.Second)
+	all, owner := got.Of(a.tiers[0].port), got.ForOwner(a.tiers[0].port)
 	if t.Log(all); all.Root == nil || all.Root.Service != "bank/vault" {
 		t.Errorf("the root is %+v", all.Root)
 	}
@@ -295,9 +295,9 @@ func TestAServiceThatIsCalledDirectlyNamesItsTroubledDependency(t *testing.T) {
 	a.unseen = true
 	a.after(time.Minute)
 	a.lastTier().fail = 1
-	report := a.after(20 * time.Second)
-	d := report.Of(a.tiers[0].port)
-	if t.Log(d); d.Cause != explain.CauseNone || !strings.Contains(d.Finding, "`bank/back`") || strings.Contains(report.ForOwner(a.tiers[0].port).String(), "back") {
+	got := a.after(20 * time.Second)
+	d := got.Of(a.tiers[0].port)
+	if t.Log(d); d.Cause != explain.CauseNone || !strings.Contains(d.Finding, "`bank/back`") || strings.Contains(got.ForOwner(a.tiers[0].port).String(), "back") {
 		t.Error("want no cause, and the dependency named, but not to the owner")
 	}
 }
@@ -345,8 +345,8 @@ func TestAnOwnerLearnsOfNoCycleInAnotherNamespace(t *testing.T) {
 	a.after(time.Minute)
 	a.tiers[2].fail = 0.3
 	a.lastTier().fail = 0.3
-	report := a.after(20 * time.Second)
-	if all, owner := report.Of(a.tiers[0].port), report.ForOwner(a.tiers[0].port); !strings.Contains(all.Next, "cycle") || strings.Contains(owner.String(), "cycle") {
+	got := a.after(20 * time.Second)
+	if all, owner := got.Of(a.tiers[0].port), got.ForOwner(a.tiers[0].port); !strings.Contains(all.Next, "cycle") || strings.Contains(owner.String(), "cycle") {
 		t.Errorf("all: %s\nthe owner: %s", all, owner)
 	}
 }
@@ -356,12 +356,12 @@ func TestCallsFromTheAddressOfANodeAreNobodys(t *testing.T) {
 	agent, back := a.tiers[0].port, a.lastTier().port
 	a.after(time.Minute) // before the pod is known for what it is
 	a.onHost, a.lastTier().fail = []federation.ServiceName{agent.Service}, 1
-	report := a.after(20 * time.Second)
-	if d := report.Of(agent); d.Root != nil || !strings.Contains(d.Next, "hosts' networks") {
+	got := a.after(20 * time.Second)
+	if d := got.Of(agent); d.Root != nil || !strings.Contains(d.Next, "hosts' networks") {
 		t.Error(d)
 	}
 	a.onHost = nil
-	for _, r := range []*diagnosis.Report{report, a.after(table.UseWindow)} {
+	for _, r := range []report{got, a.after(table.UseWindow)} {
 		if _, known := r.Pairs[federation.CallPair{Caller: agent.Service, Port: back}]; known || r.Pairs[federation.CallPair{Port: back}].Count != 100 {
 			t.Errorf("want all calls among the other clients': %v", r.Pairs)
 		}

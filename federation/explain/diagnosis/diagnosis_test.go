@@ -155,10 +155,10 @@ func TestOldEvidenceSaysItsAge(t *testing.T) {
 	failed := func(ago time.Duration) explain.Diagnosis {
 		return w.observe(table.DegradedTarget{Port: checkout, Cluster: home, Degradation: evidence, FailedAgo: ago}).Of(checkout)
 	}
-	wantSentence(t, failed(15*time.Second), explain.CausePodsFail, "of the gateways' tries there, 100 % failed, last 15s ago")
+	wantSentence(t, failed(15*time.Second), explain.CausePodsFail, "100 % of calls failed there, before retries, last 15s ago")
 	wantSentence(t, failed(28*time.Second), explain.CauseNone, "100 % of the calls for us-east still go elsewhere")
 	w.input.Requests, w.now = nil, w.now+3*time.Minute
-	wantSentence(t, failed(3*time.Minute), explain.CauseNone, "the last call from eu-west ended about 3m10s ago")
+	wantSentence(t, failed(3*time.Minute), explain.CauseNone, "Healthy. The last call from eu-west ended about 3m10s ago")
 }
 
 func TestCallsThatNeverEndAreAHang(t *testing.T) {
@@ -179,7 +179,7 @@ func TestCallersThatLeaveStarvedGatewaysBlameThose(t *testing.T) {
 	stats.Answers[federation.AnswerOK], stats.Answers[federation.AnswerAbandoned] = 34, 5000
 	w.input.Requests[checkout] = map[federation.ClusterName]table.RequestStats{home: stats}
 	w.input.Gateways[0].CPU = table.CPUReport{Millicores: 100, Waiting: 990}
-	d := w.tracker.Observe(&w.input).Of(checkout)
+	d := report{w.tracker.Observe(&w.input)}.Of(checkout)
 	if wantSentence(t, d, explain.CauseGateways, "The gateways of eu-west are short of CPU", "5000 of 5034 callers left"); d.Failing < 0.99 {
 		t.Errorf("only %.2f of the calls count as failing", d.Failing)
 	}
@@ -248,8 +248,8 @@ func TestAServiceWithoutAnyReadyPodHasACauseWithoutCallers(t *testing.T) {
 		"one that is held": {routing.Candidate{HealthKnown: true, Ready: 1}, explain.CauseNone},
 		"nothing is known": {routing.Candidate{}, explain.CauseNone},
 	} {
-		got := diagnosis.OrNoReadyPod(explain.Diagnosis{Cause: explain.CauseNone}, &routing.Decision{Port: checkout, Candidates: []routing.Candidate{empty, c.other}})
-		if got.Cause != c.want || got.Failing != 0 {
+		got := tell(stateOf(empty, c.other), diagnosis.Analysis{Cause: explain.CauseNone})
+		if named := strings.HasPrefix(got.Finding, "No pod is ready in any cluster"); named != (c.want == explain.CausePodsFail) || named && got.Cause != c.want || got.Failing != 0 {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

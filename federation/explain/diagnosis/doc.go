@@ -2,8 +2,9 @@
 //
 // It owns the baselines of where tries spend their time (baseline.go, minute.go, link.go), the choice of a cause (findings.go, survey.go,
 // statuses.go), what narrows it down (errorkinds.go, outliers.go),
-// its words (sentence.go), and the way from a caller to the dependency that accounts for its trouble (pairs.go, chain.go).
+// and the way from a caller to the dependency that accounts for its trouble (pairs.go, chain.go).
 // A State adds what the control plane knows without calls (state.go, exporters.go, policies.go, removed.go).
+// All of these build an Analysis of typed facts and steps (facts.go, steps.go). Render words it last.
 // It leaves measuring to the gateways, and moving traffic to routing and package degraded:
 // nothing acts on a diagnosis.
 //
@@ -18,4 +19,5 @@
 //  5. A sentence names no pod of Causeway's or of another cluster. One for a namespace's owner tells of another namespace only what the calls
 //     of the owner's pods have got.
 //  6. Following calls never changes whether a port has a cause, how many of its calls fail, or its own drill.
+//  7. No decision depends on the words of a fact or a step.
 package diagnosis

@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -42,16 +41,9 @@ func (d *drillState) mayCause(cause explain.Cause) bool {
 	return cause.OfLink()
 }
 
-func (d *drillState) blame() string {
+func (d *drillState) nextStep() Step {
 	if d.EndsAt.IsZero() {
-		return fmt.Sprintf("The drill `%s` has caused this, and its fault has ended.", d.Name)
+		return Step{kind: lookAgain}
 	}
-	return fmt.Sprintf("The drill `%s` causes this %s.", d.Name, d.Until())
-}
-
-func (d *drillState) nextStep() string {
-	if d.EndsAt.IsZero() {
-		return "Look again in half a minute."
-	}
-	return fmt.Sprintf("`causewayctl drill abort %s` ends it sooner.", d.Name)
+	return Step{kind: abortDrill, name: d.Name}
 }

@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -34,12 +33,10 @@ type finding struct {
 	// calls is how many calls it has failed, and added how much time it adds to the average call.
 	calls uint32
 	added time.Duration
-	// text is the cause and its evidence, as a sentence.
-	text string
+	// facts are the cause and its evidence.
+	facts []Fact
 	// usual says that it may be what the service always does, so that the baseline learns it.
 	usual bool
-	// moved says that the text tells only why calls have left the cluster, and what they take now.
-	moved bool
 	// advisory says that it is no failure, and may be harmless.
 	advisory bool
 	// kind is that of its failures, and outliers are the pods that account for it. Both may be zero.
@@ -47,13 +44,13 @@ type finding struct {
 	outliers outliers
 	// detail and next are set where neither the kind nor the outliers tell them.
 	detail explain.Detail
-	next   string
-	// recalled is its subject, where an earlier window has shown the kind.
-	recalled string
+	next   []stepKind
+	// recalled is its failure, where only an earlier window has shown the kind.
+	recalled failure
 }
 
 // direct says that no service which the pods call can be behind it.
-func (f *finding) direct() bool { return wordings[f.kind].direct || f.outliers.Count > 0 }
+func (f *finding) direct() bool { return errorKinds[f.kind].direct || f.outliers.Count > 0 }
 
 func heavier(a, b finding) int {
 	decided := func(f finding) int {
@@ -96,7 +93,7 @@ func (e *examination) examine() {
 		e.findOutliers(e.decision.Candidates[i].Cluster)
 	}
 	if left := e.all.Answers[federation.AnswerAbandoned]; e.short != nil && notable(left-min(left, e.all.Split.Unanswered), e.calls) {
-		e.add(finding{cause: explain.CauseGateways, cluster: e.in.Self, impact: failing, calls: left, text: e.leftAtGatewaysText(left)})
+		e.add(finding{cause: explain.CauseGateways, cluster: e.in.Self, impact: failing, calls: left, facts: []Fact{starvedGateways{e.in.Self, e.short.Waiting, fraction{left, e.calls}}}})
 	}
 }
 
@@ -139,7 +136,7 @@ var causes = [len(table.Failures{})]explain.Cause{
 // findFailures has a finding for each source that fails the tries at a cluster.
 func (e *examination) findFailures(cluster federation.ClusterName, s *table.RequestStats) {
 	if notable(s.Denied, e.calls) {
-		e.add(finding{cause: explain.CauseDenied, cluster: cluster, impact: failing, calls: s.Denied, text: e.deniedText(s.Denied)})
+		e.add(finding{cause: explain.CauseDenied, cluster: cluster, impact: failing, calls: s.Denied, facts: []Fact{deniedCalls{fraction{s.Denied, e.calls}, e.in.Self}}})
 	}
 	calls, tries := s.FailedBy(), triesOf(s)
 	for i, cause := range causes {
@@ -171,7 +168,7 @@ func (e *examination) findFailures(cluster federation.ClusterName, s *table.Requ
 			e.keepFailure(&f)
 			e.attribute(&f, float64(failed)/float64(max(tries, 1)))
 		}
-		f.text = e.failureText(&f, failed, tries)
+		f.facts = e.failureFacts(&f, fraction{failed, tries})
 		e.add(f)
 	}
 }
@@ -181,9 +178,7 @@ func (e *examination) findFailures(cluster federation.ClusterName, s *table.Requ
 func (e *examination) pause(cluster federation.ClusterName, failed, tries uint32) finding {
 	return finding{
 		cause: explain.CauseUndecided, cluster: cluster, impact: unsure,
-		text: fmt.Sprintf("Cause unknown: %d of %d tries at %s were not accepted or were cut in the last 10 s, but its heartbeats are as usual. %s",
-			failed, tries, cluster, e.failedText()),
-		next: fmt.Sprintf("If this recurs, look for pauses of the gateways of %s, and for a balancer or firewall that drops connections to them.", cluster),
+		facts: append([]Fact{cutAttempts{fraction{failed, tries}, cluster}}, e.callFacts()...), next: []stepKind{checkPauses},
 	}
 }
 
@@ -213,7 +208,7 @@ func (e *examination) findSlowness(cluster federation.ClusterName, stats *table.
 			f.advisory = r.share < fewSlow || r.over > 0
 			e.attribute(&f, r.share)
 		}
-		f.text = e.slownessText(&f, cluster, r, part)
+		f.facts = append([]Fact{slowPart{e.culprit(&f), e.in.Self, cluster, r, part}}, e.otherParts(cluster, cause)...)
 		e.add(f)
 	}
 	r := gateways.over(&b.gateways, float64(b.windows))
@@ -244,7 +239,7 @@ func (e *examination) findSlowness(cluster federation.ClusterName, stats *table.
 	case e.whyLinkIsSlow(cluster) != explain.CauseUndecided:
 		slow(e.whyLinkIsSlow(cluster), cluster, r, partOf(&s.Link, &b.link))
 	default:
-		e.add(finding{cause: explain.CauseUndecided, cluster: cluster, impact: unsure, added: r.added, text: e.untoldText(cluster, partOf(&s.Pod, &b.pod))})
+		e.add(finding{cause: explain.CauseUndecided, cluster: cluster, impact: unsure, added: r.added, facts: []Fact{unsplitTime{cluster, partOf(&s.Pod, &b.pod)}}})
 	}
 }
 
@@ -269,7 +264,7 @@ func (e *examination) findSilence(cluster federation.ClusterName, s *table.Split
 	case s.Unanswered < 3:
 		return false
 	case answered == 0 && b.answered() < 1:
-		f.usual = true
+		f.usual, f.facts = true, e.withLeft(possibleLongPolls{cluster: cluster, neverAnswered: true})
 	case !b.knows(pod, e.in.Now) || more < minSlowShare || now.Bad < 1.5*float64(b.unanswered/b.windows) || now.Exceeds(atMost(b.silence())) < proof:
 		return false
 	case b.answered()-answered >= min(more*now.All/2, b.answered()/3):
@@ -279,8 +274,10 @@ func (e *examination) findSilence(cluster federation.ClusterName, s *table.Split
 		}
 		e.narrow(&f, s.Unanswered)
 		e.attribute(&f, now.Share())
+		f.facts = append(e.withLeft(unansweredAttempts{e.culprit(&f), now, b.silence()}), e.otherParts(cluster, f.cause)...)
+	default:
+		f.facts = []Fact{possibleLongPolls{cluster: cluster, now: now, usual: b.silence()}}
 	}
-	f.text = e.silenceText(&f, now, b.silence())
 	e.add(f)
 	return true
 }
@@ -297,33 +294,35 @@ func (e *examination) findSlowLink(cluster federation.ClusterName) {
 	case !l.slow():
 		return
 	}
-	f.text = e.heartbeatText(&f) + e.otherParts(cluster, f.cause)
+	rtt := explain.Part{NowMS: explain.Millis(l.rtt), UsualMS: explain.Millis(l.usual.median(0))}
+	f.facts = append([]Fact{slowHeartbeats{e.culprit(&f), rtt}}, e.otherParts(cluster, f.cause)...)
 	if s.Link.Total() == 0 {
 		f.impact = absorbed
 	}
 	e.add(f)
 }
 
-// diagnosis is that of the heaviest finding.
-func (e *examination) diagnosis() explain.Diagnosis {
+// analysis is that of the heaviest finding.
+func (e *examination) analysis() Analysis {
 	if len(e.findings) == 0 {
-		return e.withPool(explain.Diagnosis{Cause: explain.CauseNone, Finding: e.wellText(), At: e.in.Wall})
+		return e.withPool(Analysis{Cause: explain.CauseNone, Evidence: explain.EvidenceAsUsual, Facts: e.healthyFacts(), At: e.in.Wall})
 	}
 	f := slices.MaxFunc(e.findings, heavier)
-	d := explain.Diagnosis{Cause: f.cause, Cluster: string(f.cluster), Finding: f.text, Next: e.nextStep(&f), At: e.in.Wall}
-	if d.Detail, d.Advisory = cmp.Or(f.detail, wordings[f.kind].detail), f.advisory; f.outliers.Count > 0 {
-		d.Detail = explain.DetailSomePods
+	a := Analysis{Cause: f.cause, Cluster: f.cluster, Facts: f.facts, Steps: e.nextSteps(&f), At: e.in.Wall}
+	if a.Detail, a.Advisory = cmp.Or(f.detail, errorKinds[f.kind].detail), f.advisory; f.outliers.Count > 0 {
+		a.Detail = explain.DetailSomePods
 	}
 	if f.impact == failing {
-		d.Failing = min(1, float64(f.calls)/float64(e.calls))
+		a.Failing = min(1, float64(f.calls)/float64(e.calls))
 	}
-	if cause, cluster, text := e.blindness(&f); text != "" {
-		d.Cause, d.Cluster, d.Finding, d.Next = cause, string(cluster), text+" "+f.text, fmt.Sprintf("Run `causewayctl check` in %s.", cluster)
+	if blind, found := e.blindness(&f); found {
+		a.Cause, a.Cluster, a.Facts, a.Steps = blind.cause, blind.cluster, append([]Fact{blind}, f.facts...), []Step{{kind: runCheck, cluster: blind.cluster}}
 	}
 	if drill := e.drillBehind(&f); drill != nil {
-		d.Drill, d.Finding, d.Next = drill.Name, d.Finding+" "+drill.blame(), drill.nextStep()
+		a.Drill, a.Steps = drill.Name, []Step{drill.nextStep()}
+		a.addFacts(injectedFault{drill.RunningDrill})
 	}
-	return d
+	return a
 }
 
 // outliers is zero unless the cluster has other ready pods.
@@ -339,7 +338,7 @@ func (e *examination) outliers(cluster federation.ClusterName) outliers {
 			if o.Symptom > out.Symptom {
 				out.names = nil
 			}
-			out.Outliers, out.names = out.With(o), append(out.names, "`"+cmp.Or(pods.Names[address], address)+"`")
+			out.Outliers, out.names = out.With(o), append(out.names, cmp.Or(pods.Names[address], address))
 		}
 	}
 	if out.Count == 0 || uint32(out.Count) >= out.ready {
@@ -348,24 +347,16 @@ func (e *examination) outliers(cluster federation.ClusterName) outliers {
 	return out
 }
 
-// symptomWordings have a symptom's cause, and its verb for one pod and for several.
-var symptomWordings = map[table.PodSymptom]struct {
-	cause        explain.Cause
-	one, several string
-}{
-	table.PodIsSlow:     {explain.CausePodsSlow, "is slow", "are slow"},
-	table.PodDiffers:    {explain.CausePodsReject, "answers with other statuses than the rest", "answer with other statuses than the rest"},
-	table.PodFailsCheck: {explain.CausePodsFail, "fails the health check", "fail the health check"},
-	table.PodHangs:      {explain.CausePodsHang, "does not answer", "do not answer"},
-	table.PodRefuses:    {explain.CausePodsFail, "takes no connections", "take no connections"},
-	table.PodFails:      {explain.CausePodsFail, "fails", "fail"},
+var symptomCauses = map[table.PodSymptom]explain.Cause{
+	table.PodIsSlow: explain.CausePodsSlow, table.PodDiffers: explain.CausePodsReject, table.PodHangs: explain.CausePodsHang,
+	table.PodFailsCheck: explain.CausePodsFail, table.PodRefuses: explain.CausePodsFail, table.PodFails: explain.CausePodsFail,
 }
 
 // attribute notes the outliers that account for a finding on a share of a cluster's tries. A pod that fails fast may draw twice its share.
 func (e *examination) attribute(f *finding, share float64) {
 	o := e.outliers(f.cluster)
 	timedOut := f.cause == explain.CausePodsHang && o.Symptom == table.PodFails && f.kind.IsTimeout() // its own gateway counts a timeout as a failure
-	fits := timedOut || symptomWordings[o.Symptom].cause == f.cause && o.Symptom != table.PodFailsCheck
+	fits := timedOut || symptomCauses[o.Symptom] == f.cause && o.Symptom != table.PodFailsCheck
 	if fits && share <= min(0.8, 2*float64(o.Count)/float64(o.ready)) {
 		f.outliers = o
 	}
@@ -377,56 +368,29 @@ func (e *examination) findOutliers(cluster federation.ClusterName) {
 	if o.Count == 0 || e.lagging(cluster) || e.found(cluster, func(explain.Cause) bool { return true }) {
 		return
 	}
-	f := finding{cause: symptomWordings[o.Symptom].cause, cluster: cluster, impact: absorbed, advisory: true, usual: true, outliers: o}
-	if f.text = e.subject(&f) + "."; e.all.Count > 0 {
-		f.text += " " + e.failedText()
+	f := finding{cause: symptomCauses[o.Symptom], cluster: cluster, impact: absorbed, advisory: true, usual: true, outliers: o}
+	if f.facts = []Fact{e.culprit(&f)}; e.all.Count > 0 {
+		f.facts = append(f.facts, e.callFacts()...)
 	}
 	e.add(f)
 }
 
-// outlierSubject is such as "1 of 3 pods in us-east (`web-0`) fails with 500, and is avoided".
-func (e *examination) outlierSubject(f *finding) string {
-	o := &f.outliers
-	text, verb, is := fmt.Sprintf("%d of %d pods in %s", o.Count, o.ready, f.cluster), symptomWordings[o.Symptom].one, "is"
-	if o.Count > 1 {
-		verb, is = symptomWordings[o.Symptom].several, "are"
-	}
-	if len(o.names) > 0 {
-		text += " (" + someOf(slices.Clone(o.names)) + ")"
-	}
-	switch {
-	case f.kind == table.ErrorStatus:
-		verb += e.fill("{status}", f)
-	case f.kind == table.ErrorReset:
-		verb += " by resetting connections"
-	case f.kind.IsTimeout():
-		verb += e.fill(" at "+wordings[f.kind].subject, f)
-	}
-	switch o.Avoided {
-	case 0:
-		return fmt.Sprintf("%s %s, and %s not avoided", text, verb, is)
-	case o.Count:
-		return fmt.Sprintf("%s %s, and %s avoided", text, verb, is)
-	}
-	return fmt.Sprintf("%s %s, with %d of them avoided", text, verb, o.Avoided)
-}
-
-func (e *examination) outlierStep(f *finding) string {
-	step := "Look at the logs and the node of each such pod, or replace it."
-	if f.cluster != e.in.Self {
-		step = fmt.Sprintf("`causewayctl explain %s` in %s names each such pod. Look at its logs and its node, or replace it.", e.decision.Port.Service, f.cluster)
+func (e *examination) outlierSteps(f *finding) []stepKind {
+	steps := []stepKind{checkOutliers}
+	if f.cluster == e.in.Self {
+		steps[0] = checkOwnOutliers
 	}
 	if f.outliers.Symptom == table.PodIsSlow && f.outliers.Avoided == 0 && e.decision.OnDegraded != federation.DegradedMove {
-		step += " With `degraded: Move` in the RoutingPolicy, gateways avoid slow pods."
+		steps = append(steps, avoidSlowPods)
 	}
-	return step
+	return steps
 }
 
 // share is Diagnosis.Share. It is 0 for slowness, and for a cluster that has had too few tries to tell.
-func (e *examination) share(d *explain.Diagnosis) float64 {
+func (e *examination) share(d *Analysis) float64 {
 	stats := e.all
 	if d.Cluster != "" && d.Cause != explain.CausePodsReject {
-		stats = e.requests[federation.ClusterName(d.Cluster)]
+		stats = e.requests[d.Cluster]
 	}
 	tries, bad := triesOf(&stats), max(stats.Split.Tries.Total(), stats.Split.Unanswered)
 	if d.Cause == explain.CausePodsReject {
@@ -458,31 +422,23 @@ func (e *examination) symptoms() symptoms {
 
 // withPool adds what is known of the open connections to a diagnosis without a cause. Busy connections are none: a pool is meant to be busy.
 // They come first where no call has ended, because they are then all that there is to tell.
-func (e *examination) withPool(d explain.Diagnosis) explain.Diagnosis {
+func (e *examination) withPool(a Analysis) Analysis {
 	p, http := e.pools[e.decision.Port], federation.IsHTTP(e.decision.AppProtocol)
-	if p.Open == 0 || d.Cause != explain.CauseNone || http && e.all.Count > 0 {
-		return d
+	if p.Open == 0 || a.Cause != explain.CauseNone || http && e.all.Count > 0 {
+		return a
 	}
-	text := fmt.Sprintf("%d of %d open connections from %s have been busy in the last 10 s", p.Busy, p.Open, e.in.Self)
-	if p.Waiting > 0 {
-		text += fmt.Sprintf(", and on %d the client has sent last and got nothing back for up to %s", p.Waiting, duration(p.LongestWait))
+	open := openConnections{p, e.in.Self}
+	switch {
+	case p.Busy+p.Waiting == 0:
+		a.addFacts(open)
+		return a
+	case e.all.Count > 0:
+		a.addFacts(open, onlyBytes{http})
+	default:
+		a.Facts = append([]Fact{open, onlyBytes{http}}, e.shortage()...)
 	}
-	if p.Busy+p.Waiting == 0 {
-		d.Finding += " " + text + "."
-		return d
-	}
-	where := "On a plain TCP port"
-	if http {
-		where = "On these"
-	}
-	if text += fmt.Sprintf(". %s gateways see only bytes: not the requests, how long each takes, or which fail.", where); e.all.Count > 0 {
-		text = d.Finding + " " + text
-	} else if e.short != nil {
-		text += " " + e.shortText()
-	}
-	d.Detail, d.Finding = explain.DetailConnectionsBusy, text
-	d.Next = fmt.Sprintf("If its clients get errors or find it slow, ask %s itself, such as for its slow queries and locks.", e.decision.Port.Service)
-	return d
+	a.Detail, a.Evidence, a.Steps = explain.DetailConnectionsBusy, explain.EvidenceOnlyBytes, []Step{askTheServer.at(e.decision.Port.Service, "")}
+	return a
 }
 
 func mergePools(gateways []*table.GatewayReport) map[federation.ServicePort]table.Pool {

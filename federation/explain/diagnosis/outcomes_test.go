@@ -103,7 +103,7 @@ func TestPropertyHiddenFailuresAloneDoNotProveThatALinkFails(t *testing.T) {
 		if wasDown || drilled {
 			want = explain.CauseLinkFails
 		}
-		if d := w.observe().Of(checkout); d.Cause != want || d.Failing > 0 || !strings.Contains(d.Finding, fmt.Sprintf(": %d of %d tries", failed, s.Count+failed)) {
+		if d := w.observe().Of(checkout); d.Cause != want || d.Failing > 0 || !strings.Contains(d.Finding, fmt.Sprintf(": %d of %d attempts", failed, s.Count+failed)) {
 			t.Fatalf("want %s, got %s: %s", want, d.Cause, d)
 		}
 	})
@@ -224,9 +224,9 @@ func TestEverySymptomOfAPodReachesTheSentenceAndItsNameStaysInItsCluster(t *test
 		w.input.Decisions[checkout] = routing.Decision{Port: checkout, Candidates: []routing.Candidate{{Cluster: self, Ready: 3}}}
 		w.input.Requests, w.input.Now, w.input.Pods = nil, w.now+time.Minute, func(federation.ServicePort) diagnosis.Pods { return pods }
 		w.input.Gateways = []*table.GatewayReport{{Outliers: []table.Outlier{{Port: checkout, Address: "10.0.0.2:80", Symptom: symptom}}}}
-		wantSentence(t, w.tracker.Observe(&w.input).Of(checkout), d.Cause, "1 of 3 pods in eu-west (`web-2`) ", ", and is not avoided.")
+		wantSentence(t, report{w.tracker.Observe(&w.input)}.Of(checkout), d.Cause, "1 of 3 pods in eu-west (`web-2`) ", ", and is not avoided.")
 		pods.Ready = []string{"10.0.0.1:80", "10.0.0.3:80", "10.0.0.4:80"} // a rollout has replaced it
-		wantSentence(t, w.tracker.Observe(&w.input).Of(checkout), explain.CauseNone)
+		wantSentence(t, report{w.tracker.Observe(&w.input)}.Of(checkout), explain.CauseNone)
 	}
 }
 
@@ -245,7 +245,7 @@ func TestBusyConnectionsAreToldAndAreNoCause(t *testing.T) {
 	w.play(time.Minute)
 	w.input.Requests, w.now = nil, w.now+20*time.Second
 	w.pool = table.Pool{Open: 8}
-	wantSentence(t, w.observe().Of(checkout), explain.CauseNone, "Nothing to judge", "0 of 8 open connections")
+	wantSentence(t, w.observe().Of(checkout), explain.CauseNone, "Healthy. The last call", "0 of 8 open connections")
 	w.pool = table.Pool{Open: 8, Busy: 8, Waiting: 5, LongestWait: 1800 * time.Millisecond}
 	wantSentence(t, w.observe().Of(checkout), explain.CauseNone, "8 of 8 open connections from eu-west have been busy", "on 5 the client", "1.8 s", "gateways see only bytes")
 	w.faults.delay = 200 * time.Millisecond

@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -80,22 +79,16 @@ func portsText(ports []federation.ServicePort) string {
 }
 
 // removedPort has a cause only for a port without callers of its own: one that has them is judged by their calls.
-func (s *State) removedPort() []fact {
+func (s *State) removedPort() []state {
 	r := s.Removed
 	if r == (RemovedPort{}) {
 		return nil
 	}
-	port, from := r.Port.PortText(), s.Decision.Consumer
-	f := fact{
-		detail: explain.DetailPortRemoved,
-		text:   fmt.Sprintf("%s no longer has port %s, which %s has lately called (it has %s)", r.Port.Service, port, from, r.Left),
-		next:   fmt.Sprintf("Gateways do not see new connections to port %s: check that no caller still uses it.", port),
-	}
+	out := state{detail: explain.DetailPortRemoved, fact: missingPort{r, s.Decision.Consumer}, next: Step{kind: checkOldPort, name: r.Port.PortText()}}
 	if r.Refused {
-		f.text = fmt.Sprintf("Callers in %s still call port %s, which %s no longer has (it has %s), so the gateways refuse them", from, port, r.Port.Service, r.Left)
-		if f.next = fmt.Sprintf("Change the callers' port, or give the Service port %s again.", port); !s.Called {
-			f.cause = explain.CauseRule
+		if out.next.kind = restorePort; !s.Called {
+			out.cause = explain.CauseRule
 		}
 	}
-	return []fact{f}
+	return []state{out}
 }

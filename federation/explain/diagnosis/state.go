@@ -2,9 +2,7 @@ package diagnosis
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -12,8 +10,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// maxFacts bounds the states that one diagnosis names, and the clusters in each.
-const maxFacts = 3
+// maxStates bounds the states that one diagnosis names, and the clusters in each.
+const maxStates = 3
 
 // State is what the control plane knows of an imported port without looking at its calls. Texts are clauses.
 type State struct {
@@ -38,147 +36,155 @@ type State struct {
 	ForOwner bool
 }
 
-// fact is one state that is worth naming.
-type fact struct {
+// state is one state of the control plane that is worth naming.
+type state struct {
 	detail  explain.Detail
 	cluster federation.ClusterName
 	// cause is set if a call would fail.
 	cause explain.Cause
-	// text is a sentence without its full stop. figures are a clause that may follow it.
-	text, figures, next string
+	fact  stateFact
+	next  Step
 }
 
-// Tell completes the diagnosis of a port's calls. A state accounts for refused calls, and it is named where the calls show nothing.
-func (s *State) Tell(d explain.Diagnosis) explain.Diagnosis {
-	if unready, is := s.unready(d); is {
-		return unready
-	}
-	if d.Cause != explain.CauseNone {
-		return s.account(d)
-	}
-	facts := s.facts()
-	if len(facts) == 0 {
-		return d
-	}
-	if s.ForOwner {
-		d.Finding = explain.AsUsual
-	}
-	first := facts[0]
-	var sentences []string
-	for _, f := range facts[:min(len(facts), maxFacts)] {
-		if f.figures != "" && (!s.ForOwner || first.cause != "") {
-			f.text += ": " + f.figures
+// Complete adds the control plane's state to the analysis of a port's calls. A state accounts for refused calls, and it is
+// named where the calls show nothing.
+func (s *State) Complete(a Analysis) *Analysis {
+	switch {
+	case (a.Cause == explain.CauseNone || a.Evidence == explain.EvidenceNoReports) && s.noReadyPod():
+		facts := []Fact{noReadyPod{}}
+		if a.Evidence == explain.EvidenceNoReports {
+			facts = append(facts, noReports{caller: s.Decision.Consumer, aside: true})
 		}
-		sentences = append(sentences, f.text+".")
+		a.Cause, a.Detail, a.Evidence, a.Facts = explain.CausePodsFail, explain.DetailNoCluster, "", facts
+		a.Steps = []Step{s.step(checkAllPods, "")}
+	case a.Cause != explain.CauseNone:
+		s.account(&a)
+	default:
+		s.name(&a)
 	}
-	if first.cause != "" || first.detail == explain.DetailNoCluster {
-		d.Cause, d.Finding = cmp.Or(first.cause, d.Cause), "" // calls that were as usual say nothing of the next one
-	}
-	d.Detail, d.Cluster, d.Finding, d.Next = first.detail, string(first.cluster), explain.LedBy(strings.Join(sentences, " "), d.Finding), first.next
-	return d
+	return &a
 }
 
-// unready is for a port without a ready pod whose calls show no fault, or are unknown because no gateway reports them.
-func (s *State) unready(d explain.Diagnosis) (_ explain.Diagnosis, is bool) {
-	var unknown string
-	if rest, found := strings.CutPrefix(d.Finding, noReports); found {
-		d.Cause, unknown = explain.CauseNone, " Besides, no gateway"+rest
+// noReadyPod says whether no exporter has one, so that the next call would fail.
+func (s *State) noReadyPod() bool {
+	for i := range s.Decision.Candidates {
+		if c := &s.Decision.Candidates[i]; !c.HealthKnown || c.Ready > 0 || c.In {
+			return false
+		}
 	}
-	if d.Cause != explain.CauseNone {
-		return d, false
+	return len(s.Decision.Candidates) > 0
+}
+
+// healthUnknown says whether the port has exporters, and none has reported its pods.
+func (s *State) healthUnknown() bool {
+	for i := range s.Decision.Candidates {
+		if s.Decision.Candidates[i].HealthKnown {
+			return false
+		}
 	}
-	d = OrNoReadyPod(d, s.Decision)
-	d.Detail, d.Finding = explain.DetailNoCluster, d.Finding+unknown
-	return d, d.Cause != explain.CauseNone
+	return len(s.Decision.Candidates) > 0
+}
+
+// name puts the weightiest states before an analysis without a cause.
+func (s *State) name(a *Analysis) {
+	states := s.states()
+	if len(states) == 0 {
+		if a.Evidence == explain.EvidenceNoCalls && s.healthUnknown() {
+			a.addFacts(noHealthReports{})
+		}
+		return
+	}
+	var facts []Fact
+	for i := range min(len(states), maxStates) {
+		facts = append(facts, namedState{state: states[i].fact})
+	}
+	first := &states[0]
+	if first.cause != "" || first.detail == explain.DetailNoCluster { // calls that were as usual say nothing of the next one
+		a.Cause, a.Evidence, a.Facts = cmp.Or(first.cause, a.Cause), "", nil
+	}
+	a.Detail, a.Cluster, a.Facts, a.Steps = first.detail, first.cluster, append(facts, a.Facts...), []Step{first.next}
 }
 
 // account replaces what the gateways can only tell by its kind with the state behind it.
-func (s *State) account(d explain.Diagnosis) explain.Diagnosis {
-	if d.Failing == 0 || d.Drill != "" {
-		return d
+func (s *State) account(a *Analysis) {
+	if a.Failing == 0 || a.Drill != "" {
+		return
 	}
-	for _, f := range s.refusals() {
-		unserved := f.detail == explain.DetailNoCluster
-		byKind := d.Detail == "" || d.Detail == f.detail || d.Detail == explain.DetailNotServed && f.detail == explain.DetailActiveCluster
-		if (d.Cause == explain.CauseRule || d.Cause == explain.CauseUndecided) && (byKind || unserved) || unserved && d.Cause == f.cause {
-			d.Cause, d.Detail, d.Cluster, d.Next = cmp.Or(f.cause, explain.CauseRule), f.detail, string(f.cluster), f.next
-			d.Finding = fmt.Sprintf("%s. %s of the calls failed in the last 10 s.", f.text, federation.WholePercent(d.Failing))
-			break
+	refusals := s.refusals()
+	for i := range refusals {
+		r := &refusals[i]
+		unserved := r.detail == explain.DetailNoCluster
+		byKind := a.Detail == "" || a.Detail == r.detail || a.Detail == explain.DetailNotServed && r.detail == explain.DetailActiveCluster
+		if (a.Cause == explain.CauseRule || a.Cause == explain.CauseUndecided) && (byKind || unserved) || unserved && a.Cause == r.cause {
+			a.Cause, a.Detail, a.Cluster = cmp.Or(r.cause, explain.CauseRule), r.detail, r.cluster
+			a.Facts, a.Steps = []Fact{namedState{state: r.fact}, failedShare{a.Failing}}, []Step{r.next}
+			return
 		}
 	}
-	return d
 }
 
-// facts are in the order of their weight.
-func (s *State) facts() []fact {
-	facts := s.refusals()
-	unserved := len(facts) > 0 && facts[0].detail == explain.DetailNoCluster
+func (s *State) step(kind stepKind, cluster federation.ClusterName) Step {
+	return Step{kind: kind, service: s.Decision.Port.Service, cluster: cluster, caller: s.Decision.Consumer}
+}
+
+// states are in the order of their weight.
+func (s *State) states() []state {
+	states := s.refusals()
+	unserved := len(states) > 0 && states[0].detail == explain.DetailNoCluster
 	if !unserved {
-		facts = slices.Concat(facts, s.removedPort(), s.mistakes(), s.exporters(), s.moves())
+		states = slices.Concat(states, s.removedPort(), s.mistakes(), s.exporters(), s.moves())
 	}
 	if s.Stale != "" && !s.ForOwner {
-		facts = append(facts, fact{detail: explain.DetailControlPlane, text: s.Stale, next: fmt.Sprintf("Run `causewayctl check` in %s.", s.Decision.Consumer)})
+		states = append(states, state{detail: explain.DetailControlPlane, fact: staleView{s.Stale}, next: s.step(runCheck, s.Decision.Consumer)})
 	}
-	if i := slices.IndexFunc(facts, func(f fact) bool { return f.cause != "" }); i > 0 {
-		facts = slices.Concat(facts[i:i+1], facts[:i], facts[i+1:])
+	if i := slices.IndexFunc(states, func(one state) bool { return one.cause != "" }); i > 0 {
+		states = slices.Concat(states[i:i+1], states[:i], states[i+1:])
 	}
-	return facts
+	return states
 }
 
 // refusals are the states in which the gateways refuse calls.
-func (s *State) refusals() (out []fact) {
-	if f, unserved := s.noCluster(); unserved {
-		out = append(out, f)
+func (s *State) refusals() (out []state) {
+	if none, unserved := s.noCluster(); unserved {
+		out = append(out, none)
 	}
 	if s.InvalidRoute != "" {
-		out = append(out, fact{
-			detail: explain.DetailInvalidRoute, cause: explain.CauseRule,
-			text: "Requests get status 500 by " + s.InvalidRoute, next: "Mend the route or its backend.",
-		})
+		out = append(out, state{detail: explain.DetailInvalidRoute, cause: explain.CauseRule, fact: invalidRoute{s.InvalidRoute}, next: Step{kind: fixRoute}})
 	}
 	if active := s.Decision.Fence.Active; s.LeaseFault != "" {
-		out = append(out, fact{
-			detail: explain.DetailActiveCluster, cluster: active,
-			text: "Only the active cluster may serve, and " + s.LeaseFault, next: fmt.Sprintf("Run `causewayctl check` in %s.", active),
-		})
+		out = append(out, state{detail: explain.DetailActiveCluster, cluster: active, fact: leaseFault{s.LeaseFault}, next: s.step(runCheck, active)})
 	}
 	return out
 }
 
 // mistakes are in what people have written.
-func (s *State) mistakes() (out []fact) {
+func (s *State) mistakes() (out []state) {
 	if s.PolicyMistake != "" {
-		out = append(out, fact{detail: explain.DetailPolicy, text: "The " + s.PolicyMistake, next: "Correct the policy."})
+		out = append(out, state{detail: explain.DetailPolicy, fact: policyMistake{s.PolicyMistake}, next: Step{kind: correctPolicy}})
 	}
 	if s.IgnoredExport != "" {
-		out = append(out, fact{detail: explain.DetailExport, text: "An export is ignored: " + s.IgnoredExport, next: "Delete it, or allow it in spec.exporters."})
+		out = append(out, state{detail: explain.DetailExport, fact: ignoredExport{s.IgnoredExport}, next: Step{kind: allowExport}})
 	}
 	if s.Unexported != "" {
-		out = append(out, fact{
-			detail: explain.DetailExport, cluster: s.Unexported, text: fmt.Sprintf("The export in %s has ended%s", s.Unexported, s.goesTo()),
-			next: fmt.Sprintf("If that is not intended, look for the Service and its ServiceExport in %s.", s.Unexported),
-		})
+		out = append(out, state{detail: explain.DetailExport, cluster: s.Unexported, fact: endedExport{s.Unexported, s.winner()}, next: s.step(findExport, s.Unexported)})
 	}
 	return out
 }
 
 // moves are what the route as a whole does, or has yet to do.
-func (s *State) moves() (out []fact) {
+func (s *State) moves() (out []state) {
 	d := s.Decision
 	if d.Shed > 0 {
-		out = append(out, fact{
-			detail: explain.DetailShedding, text: "The clusters lack capacity, so calls are refused",
-			figures: federation.WholePercent(float64(d.Shed)/1000) + " of new connections", next: "Add pods, or raise the policy's priority.",
-		})
+		out = append(out, state{detail: explain.DetailShedding, fact: shedding{float64(d.Shed) / 1000}, next: Step{kind: addCapacity}})
 	}
 	if s.Late != nil {
-		out = append(out, fact{detail: explain.DetailLate, text: "Responses are later than the policy's objective", figures: s.Late.String(), next: "Compare the pods' own metrics with these times."})
+		out = append(out, state{detail: explain.DetailLate, fact: lateResponses{*s.Late}, next: Step{kind: compareMetrics}})
 	}
 	if d.Advised {
-		out = append(out, fact{detail: explain.DetailMovePending, text: "Calls would move, but the policy's mode is Advise", next: "Drain the cluster, or set the mode Automatic."})
+		out = append(out, state{detail: explain.DetailMovePending, fact: advisedMove{}, next: Step{kind: moveByHand}})
 	}
 	if d.Waiting && !s.ForOwner {
-		out = append(out, fact{detail: explain.DetailMovePending, text: "A cluster has recovered, and waits for the policy's dwell" + s.goesTo(), next: "Its calls return by themselves."})
+		out = append(out, state{detail: explain.DetailMovePending, fact: pendingReturn{s.winner()}, next: Step{kind: awaitReturn}})
 	}
 	return out
 }

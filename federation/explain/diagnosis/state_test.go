@@ -17,7 +17,18 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
 )
 
-var noCause = explain.Diagnosis{Cause: explain.CauseNone, Finding: "No cause found: 0 of 50 calls failed."}
+var (
+	noCause = diagnosis.Analysis{Cause: explain.CauseNone, Evidence: explain.EvidenceAsUsual, Facts: []diagnosis.Fact{diagnosis.Remark("0 of 50 calls failed.")}}
+	healthy = diagnosis.Render(&noCause, diagnosis.Operator)
+)
+
+// tell completes an analysis, and words it for the state's audience.
+func tell(s *diagnosis.State, a diagnosis.Analysis) explain.Diagnosis {
+	if s.ForOwner {
+		return diagnosis.Render(s.Complete(a), diagnosis.Owner)
+	}
+	return diagnosis.Render(s.Complete(a), diagnosis.Operator)
+}
 
 func serving(cluster federation.ClusterName) routing.Candidate {
 	return routing.Candidate{Cluster: cluster, In: true, Share: 1000, Want: 1000, Reason: routing.ReasonHealthy, HealthKnown: true, Ready: 3, Total: 3}
@@ -45,7 +56,7 @@ var reasons = map[routing.Reason]struct {
 	routing.ReasonRecordTooOld:     {words: "maxRecordAge"},
 	routing.ReasonNoReadyEndpoints: {words: "us-east has no pod behind its Service"},
 	routing.ReasonWithdrawn:        {words: "us-east has ended its export"},
-	routing.ReasonNotMember:        {words: "us-east is no member"},
+	routing.ReasonNotMember:        {words: "us-east is not a member"},
 	routing.ReasonHeadless:         {words: "Service in us-east is headless"},
 	routing.ReasonTooFar:           {"maxAddedLatency", true},
 	routing.ReasonForbidden:        {"residency rule", true},
@@ -74,21 +85,21 @@ func TestEachReasonOfRoutingIsNamed(t *testing.T) {
 			continue
 		}
 		out := routing.Candidate{Cluster: home, Reason: reason}
-		beside := stateOf(serving(standby), out).Tell(noCause)
-		if want.lasting && !reflect.DeepEqual(beside, noCause) {
+		beside := tell(stateOf(serving(standby), out), noCause)
+		if want.lasting && !reflect.DeepEqual(beside, healthy) {
 			t.Errorf("%s is intended, and got %q", reason, beside)
 		}
 		if !want.lasting && (beside.Cause != explain.CauseNone || !strings.Contains(beside.Finding, want.words) || !strings.HasSuffix(beside.Finding, "; calls go to us-west. 0 of 50 calls failed.")) {
 			t.Errorf("%s beside a cluster that serves: %s: %q", reason, beside.Cause, beside)
 		}
-		if alone := stateOf(out).Tell(noCause); !strings.HasPrefix(alone.Finding, "No cluster can take calls: ") || !strings.Contains(alone.Finding, want.words) || want.lasting && alone.Cause != explain.CauseNone {
+		if alone := tell(stateOf(out), noCause); !strings.HasPrefix(alone.Finding, "No cluster can take calls: ") || !strings.Contains(alone.Finding, want.words) || want.lasting && alone.Cause != explain.CauseNone {
 			t.Errorf("%s alone: %s: %q", reason, alone.Cause, alone)
 		}
 		called := stateOf(out)
-		if called.Called = true; called.Tell(noCause).Cause == explain.CauseNone {
+		if called.Called = true; tell(called, noCause).Cause == explain.CauseNone {
 			t.Errorf("%s alone is no cause for a port that has had callers", reason)
 		}
-		refused := stateOf(out).Tell(explain.Diagnosis{Cause: explain.CauseRule, Failing: 1, Finding: "A route, a timeout or a limit refuses calls."})
+		refused := tell(stateOf(out), diagnosis.Analysis{Cause: explain.CauseRule, Failing: 1})
 		if !strings.Contains(refused.Finding, want.words) || refused.Failing != 1 || refused.Next == "" {
 			t.Errorf("%s with calls: %q", reason, refused)
 		}
@@ -106,13 +117,13 @@ var states = []struct {
 	cause  explain.Cause
 	begins string
 }{
-	{"Degraded", degradedBy(federation.Degradation{Symptom: federation.SymptomFailed, Here: 400}), explain.CauseUndecided, "The gateways count us-east as degraded: 40 % failed"},
+	{"Degraded", degradedBy(federation.Degradation{Symptom: federation.SymptomFailed, Here: 400}), explain.CauseUndecided, "The gateways count us-east as degraded: 40 % of calls failed in us-east"},
 	{"Degraded", degradedBy(federation.Degradation{Symptom: federation.SymptomIdle, Needs: federation.NeedsMove}), explain.CauseNone, "The gateways count us-east as degraded"},
-	{"Degraded", degradedBy(federation.Degradation{Symptom: federation.SymptomLoss}), explain.CauseNone, "The link to us-east carries badly"},
+	{"Degraded", degradedBy(federation.Degradation{Symptom: federation.SymptomLoss}), explain.CauseNone, "The link to us-east loses or delays packets"},
 	{"Degraded", degradedBy(federation.Degradation{Symptom: federation.SymptomCheck}), explain.CausePodsFail, "Pods in us-east fail the health check"},
 	{"Degraded", func(s *diagnosis.State, c *routing.Candidate) {
 		c.Degraded.Symptom, s.FailedAgo = federation.SymptomAbandoned, map[federation.ClusterName]time.Duration{home: 30 * time.Second}
-	}, explain.CauseNone, "No try fails at us-east any more"},
+	}, explain.CauseNone, "No call fails in us-east any more"},
 	{"Ready", func(_ *diagnosis.State, c *routing.Candidate) { c.Ready = 1 }, explain.CauseNone, "Not all pods in us-east are ready: 1 of 3."},
 	{"ErrorsPerMille", func(_ *diagnosis.State, c *routing.Candidate) {
 		c.Errors = federation.Measure{Known: true, PerMille: 300}
@@ -151,7 +162,7 @@ func TestEachStateReachesTheSentence(t *testing.T) {
 	for _, state := range states {
 		s := stateOf(serving(home))
 		state.set(s, &s.Decision.Candidates[0])
-		if got := s.Tell(noCause); got.Cause != state.cause || !strings.HasPrefix(got.Finding, state.begins) || got.Next == "" || got.Detail == "" || got.Failing != 0 {
+		if got := tell(s, noCause); got.Cause != state.cause || !strings.HasPrefix(got.Finding, state.begins) || got.Next == "" || got.Detail == "" || got.Failing != 0 {
 			t.Errorf("%s: got %+v", state.field, got)
 		}
 		covered[state.field] = true
@@ -168,7 +179,7 @@ func TestEachStateReachesTheSentence(t *testing.T) {
 			}
 		}
 	}
-	if got := stateOf(serving(home)).Tell(noCause); !reflect.DeepEqual(got, noCause) {
+	if got := tell(stateOf(serving(home)), noCause); !reflect.DeepEqual(got, healthy) {
 		t.Errorf("a healthy port got %q", got)
 	}
 }
@@ -180,11 +191,11 @@ func TestNoMixOfStatesHidesACauseOrIsCalledNone(t *testing.T) {
 			states[i].set(s, &s.Decision.Candidates[0])
 			causes[states[i].cause] = true
 		}
-		if got := s.Tell(noCause); strings.Contains(got.Finding, "No cause found") || len(causes) == 1 && got.Cause != explain.CauseNone {
+		if got := tell(s, noCause); strings.Contains(got.Finding, "Healthy") || len(causes) == 1 && got.Cause != explain.CauseNone {
 			t.Fatalf("got %+v", got)
 		}
-		felt := explain.Diagnosis{Cause: explain.CausePodsHang, Failing: 0.5, Finding: "Pods hang."}
-		if got := s.Tell(felt); !reflect.DeepEqual(got, felt) {
+		felt := diagnosis.Analysis{Cause: explain.CausePodsHang, Failing: 0.5, Facts: []diagnosis.Fact{diagnosis.Remark("Pods hang.")}}
+		if got := *s.Complete(felt); !reflect.DeepEqual(got, felt) {
 			t.Fatalf("what the calls show became %+v", got)
 		}
 	})
@@ -195,7 +206,7 @@ func TestAnOwnersSentenceWithoutACauseHasNoFigures(t *testing.T) {
 		s := stateOf(serving(home))
 		s.ForOwner = true
 		state.set(s, &s.Decision.Candidates[0])
-		if got := s.Tell(noCause); got.Cause == explain.CauseNone && got.Detail != "" && strings.ContainsAny(got.Finding, "0123456789") {
+		if got := tell(s, noCause); got.Cause == explain.CauseNone && got.Detail != "" && strings.ContainsAny(got.Finding, "0123456789") {
 			t.Errorf("%s: %q would be rewritten all the time", state.field, got)
 		}
 	}
@@ -203,10 +214,10 @@ func TestAnOwnersSentenceWithoutACauseHasNoFigures(t *testing.T) {
 
 func TestAServiceWithoutPodsIsNamedThoughNoGatewayReports(t *testing.T) {
 	unreported := new(diagnosis.Tracker).Observe(&diagnosis.Input{Now: time.Second, Self: self}).Of(checkout)
-	if got := stateOf(serving("us-east")).Tell(unreported); got.Cause != explain.CauseUndecided || got.Finding != unreported.Finding {
+	if got := tell(stateOf(serving("us-east")), unreported); got.Cause != explain.CauseUndecided || got.Evidence != explain.EvidenceNoReports {
 		t.Errorf("with pods: %+v", got)
 	}
-	got := stateOf(routing.Candidate{Cluster: "us-east", Reason: routing.ReasonNoReadyEndpoints, HealthKnown: true}).Tell(unreported)
+	got := tell(stateOf(routing.Candidate{Cluster: "us-east", Reason: routing.ReasonNoReadyEndpoints, HealthKnown: true}), unreported)
 	if got.Cause != explain.CausePodsFail || !strings.HasPrefix(got.Finding, "No pod is ready") || !strings.Contains(got.Finding, "no gateway of") {
 		t.Errorf("without pods: %+v", got)
 	}

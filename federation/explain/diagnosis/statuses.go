@@ -1,7 +1,6 @@
 package diagnosis
 
 import (
-	"fmt"
 	"maps"
 	"math"
 	"net/http"
@@ -104,8 +103,8 @@ func (e *examination) findRejections() {
 				f.cluster = cluster
 			}
 		}
-		f.detail, f.next = e.rejectionStep(table.StatusAt(i), f.cluster)
-		if f.text = e.rejectionText(i, " in "+string(f.cluster)); f.detail == explain.DetailNoMatchingRule {
+		f.detail, f.next = rejectionSteps(table.StatusAt(i))
+		if f.facts = []Fact{e.rejected(i, f.cluster)}; f.detail == explain.DetailNoMatchingRule {
 			f.cause = explain.CauseRule
 		}
 		e.add(f)
@@ -134,36 +133,26 @@ func (b *statusBaseline) neverServed(now *statusMix, i int) bool {
 		now.calls >= minBaseline && now.statuses[i] >= now.calls && b.usual.served+b.latest.served == 0
 }
 
-// rejectionText is such as "Pods in us-east answer 100 % of the calls with 401 (42 of 42 in the last 10 s), usually 0 %."
-func (e *examination) rejectionText(i int, where string) string {
-	status, n, usual := table.StatusAt(i), min(e.all.Outcomes.Statuses[i], e.calls), e.port.statuses.usual.ratio(i)
-	text := fmt.Sprintf("Pods%s answer %s of the calls with %s", where, federation.WholePercent(float64(n)/float64(e.calls)), status)
-	if status == table.StatusNoRule {
-		text = fmt.Sprintf("No rule of the port's routes matches %s of the calls, so the gateways answer 404", federation.WholePercent(float64(n)/float64(e.calls)))
-	}
-	if text += fmt.Sprintf(" (%d of %d in the last 10 s)", n, e.calls); usual.All >= minBaseline {
-		text += ", usually " + federation.WholePercent(usual.Share())
-	}
-	return text + "."
+// rejected is the fact of the status with an index.
+func (e *examination) rejected(i int, cluster federation.ClusterName) rejectedCalls {
+	return rejectedCalls{fraction{min(e.all.Outcomes.Statuses[i], e.calls), e.calls}, table.StatusAt(i), cluster, e.port.statuses.usual.ratio(i)}
 }
 
-func (e *examination) rejectionStep(status table.Status, cluster federation.ClusterName) (explain.Detail, string) {
-	const stays = " No call moves for this, unless the RoutingPolicy asks for that."
-	pods := fmt.Sprintf("%s in %s", e.decision.Port.Service, cluster)
+func rejectionSteps(status table.Status) (explain.Detail, []stepKind) {
 	switch status {
 	case table.StatusNoRule:
-		return explain.DetailNoMatchingRule, fmt.Sprintf("Compare the callers' requests with the matches of the routes of %s.", e.decision.Port.Service)
+		return explain.DetailNoMatchingRule, []stepKind{checkMatches}
 	case http.StatusUnauthorized, http.StatusForbidden, grpcUnauthenticated, grpcPermissionDenied:
-		return explain.DetailUnauthorized, fmt.Sprintf("Check the callers' credentials, and what %s verifies them with: a token, a key or a certificate may have expired or changed.", pods) + stays
+		return explain.DetailUnauthorized, []stepKind{checkCredentials, noteCallsStay}
 	case http.StatusTooManyRequests, grpcResourceExhausted:
-		return explain.DetailThrottled, fmt.Sprintf("Check the rate limit or quota of %s, and whether callers send more than before.", pods) + stays
+		return explain.DetailThrottled, []stepKind{checkQuota, noteCallsStay}
 	case http.StatusNotFound, http.StatusGone, grpcNotFound, grpcUnimplemented:
-		return explain.DetailNotFound, fmt.Sprintf("Check whether %s runs the version, and has the data, that the callers expect.", pods) + stays
+		return explain.DetailNotFound, []stepKind{checkVersion, noteCallsStay}
 	case http.StatusBadRequest:
-		return explain.DetailRejected, fmt.Sprintf("The logs of %s tell why. A server that expects TLS answers plain HTTP so, too.", pods) + stays
+		return explain.DetailRejected, []stepKind{checkBadRequests, noteCallsStay}
 	}
 	if status/100 == 3 {
-		return explain.DetailRedirected, fmt.Sprintf("Check where %s sends the callers, such as to a login or to HTTPS.", pods) + stays
+		return explain.DetailRedirected, []stepKind{checkRedirects, noteCallsStay}
 	}
-	return explain.DetailRejected, fmt.Sprintf("The logs of %s tell why. Look for a new release of it, or of its callers.", pods) + stays
+	return explain.DetailRejected, []stepKind{checkReleases, noteCallsStay}
 }

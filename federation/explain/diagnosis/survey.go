@@ -71,10 +71,16 @@ type examination struct {
 	findings []finding
 }
 
-// candidate is zero for a cluster that does not export the port.
 func (e *examination) candidate(cluster federation.ClusterName) *routing.Candidate {
-	if i := slices.IndexFunc(e.decision.Candidates, func(c routing.Candidate) bool { return c.Cluster == cluster }); i >= 0 {
-		return &e.decision.Candidates[i]
+	return candidateOf(e.decision, cluster)
+}
+
+// candidateOf is zero for a cluster that does not export the port.
+func candidateOf(d *routing.Decision, cluster federation.ClusterName) *routing.Candidate {
+	for i := range d.Candidates {
+		if d.Candidates[i].Cluster == cluster {
+			return &d.Candidates[i]
+		}
 	}
 	return &routing.Candidate{}
 }
@@ -148,8 +154,19 @@ func (e *examination) findDegraded(c *routing.Candidate) {
 	if f.calls = uint32(float64(e.calls)*kept*float64(c.Degraded.Here)/1000 + 0.5); f.impact == failing && (c.Degraded.Symptom == federation.SymptomCheck || !notable(f.calls, e.calls)) {
 		f.impact, f.calls = absorbed, 0
 	}
-	f.text = e.degradedText(&f, c, latest)
+	f.facts = []Fact{e.degradedFact(&f, c, latest)}
 	e.add(f)
+}
+
+func (e *examination) degradedFact(f *finding, c *routing.Candidate, latest latestFailure) Fact {
+	if f.impact == unsure {
+		return slowConnections{c.Cluster, c.Degraded}
+	}
+	fact := degradedCluster{culprit: e.culprit(f), evidence: c.Degraded}
+	if latest.ago > table.UseWindow && latest.open == 0 {
+		fact.lastFailed = latest.ago
+	}
+	return fact
 }
 
 // whyAway is the cause for which routing keeps calls from a candidate; empty if it has none.
@@ -195,7 +212,7 @@ func (e *examination) findMove() {
 			continue
 		}
 		if usual := b.total(); now >= usual+max(usual/4, slowMargin) {
-			e.add(finding{cause: cause, cluster: c.Cluster, impact: slower, added: now - usual, moved: true, text: movedText(c, winner.Cluster, now, usual)})
+			e.add(finding{cause: cause, cluster: c.Cluster, impact: slower, added: now - usual, facts: []Fact{detour{c.Cluster, winner.Cluster, c.Reason, now, usual}}})
 		}
 	}
 }

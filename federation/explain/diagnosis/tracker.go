@@ -48,14 +48,14 @@ type Input struct {
 // Report is the result of one Observe.
 type Report struct {
 	// Ports has those that have been called, or have open connections or outliers. Of reads it.
-	Ports map[federation.ServicePort]explain.Diagnosis
+	Ports map[federation.ServicePort]Analysis
 	// History has the last half hour of those ports, the oldest point first. Windows without a try have no point.
 	History map[federation.ServicePort][]explain.SplitPoint
 	Drills  []explain.RunningDrill
-	// Uncalled is the diagnosis of the other ports.
-	Uncalled explain.Diagnosis
+	// Uncalled is the analysis of the other ports.
+	Uncalled Analysis
 	// ForOwners replaces entries of Ports for the owners of their namespaces. ForOwner reads it.
-	ForOwners map[federation.ServicePort]explain.Diagnosis
+	ForOwners map[federation.ServicePort]Analysis
 	// Pairs are those that have had a call in the last half hour.
 	Pairs map[federation.CallPair]table.PairCalls `json:"-"`
 	// Removed is for the State of each port of a service.
@@ -66,15 +66,15 @@ type Report struct {
 }
 
 // ForOwner is Of without what the owner of the port's namespace may not learn.
-func (r *Report) ForOwner(port federation.ServicePort) explain.Diagnosis {
+func (r *Report) ForOwner(port federation.ServicePort) Analysis {
 	if d, differs := r.ForOwners[port]; differs {
 		return d
 	}
 	return r.Of(port)
 }
 
-// Of returns the diagnosis of an imported port.
-func (r *Report) Of(port federation.ServicePort) explain.Diagnosis {
+// Of returns the analysis of an imported port.
+func (r *Report) Of(port federation.ServicePort) Analysis {
 	if d, called := r.Ports[port]; called {
 		return d
 	}
@@ -122,7 +122,7 @@ func (t *Tracker) Observe(in *Input) *Report {
 			t.remember(at.port, in)
 		}
 	}
-	out.Ports, out.History = make(map[federation.ServicePort]explain.Diagnosis, len(t.ports)), make(map[federation.ServicePort][]explain.SplitPoint, len(t.ports))
+	out.Ports, out.History = make(map[federation.ServicePort]Analysis, len(t.ports)), make(map[federation.ServicePort][]explain.SplitPoint, len(t.ports))
 	for name, p := range t.ports {
 		d, imported := in.Decisions[name]
 		if !imported {
@@ -149,7 +149,7 @@ func (t *Tracker) Observe(in *Input) *Report {
 			t.diagnoseUncalled(shared, name, out)
 		}
 	}
-	out.ForOwners, out.Pairs = map[federation.ServicePort]explain.Diagnosis{}, make(map[federation.CallPair]table.PairCalls, len(t.pairs))
+	out.ForOwners, out.Pairs = map[federation.ServicePort]Analysis{}, make(map[federation.CallPair]table.PairCalls, len(t.pairs))
 	for name, p := range t.pairs {
 		if _, imported := in.Decisions[name.Port]; imported || p.seen == in.Now {
 			out.Pairs[name] = p.PairCalls
@@ -167,9 +167,9 @@ func (t *Tracker) remember(name federation.ServicePort, in *Input) {
 }
 
 // diagnose judges a port that has had calls.
-func (t *Tracker) diagnose(e *examination, calls *chains) explain.Diagnosis {
+func (t *Tracker) diagnose(e *examination, calls *chains) Analysis {
 	e.examine()
-	d, felt := e.diagnosis(), e.symptoms()
+	d, felt := e.analysis(), e.symptoms()
 	d.Share = e.share(&d)
 	var all table.Split
 	for _, cluster := range slices.Sorted(maps.Keys(e.requests)) {
@@ -206,7 +206,7 @@ func (t *Tracker) diagnoseUncalled(s *survey, name federation.ServicePort, out *
 		}
 	}
 	if e.findOutliers(s.in.Self); len(e.findings) > 0 {
-		out.Ports[name] = e.diagnosis()
+		out.Ports[name] = e.analysis()
 	} else {
 		out.Ports[name] = e.withPool(out.Of(name))
 	}

@@ -24,7 +24,7 @@ func TestCallsToARemovedPortAreNamed(t *testing.T) {
 		w.now, w.input.Requests = w.now+d, requests
 		report := w.observe()
 		s.Removed = report.Removed[checkout.Service]
-		return s.Tell(report.Of(renumbered))
+		return tell(s, report.Report.Of(renumbered))
 	}
 	const still, gone = "Callers in eu-west still call port 80, which shop/checkout no longer has (it has 8080)", "shop/checkout no longer has port 80"
 	calls := table.Requests{checkout: {"": refused}}
@@ -46,25 +46,25 @@ func TestCallsToARemovedPortAreNamed(t *testing.T) {
 
 func TestAFewLongResponsesAreTold(t *testing.T) {
 	w := newWorld(1)
-	if d := w.last(time.Minute); !strings.HasPrefix(d.Finding, "No cause found: ") {
+	if d := w.last(time.Minute); !strings.HasPrefix(d.Finding, "Healthy. 0 of ") {
 		t.Errorf("with short responses: %s", d)
 	}
 	w.faults.body = 500 * time.Millisecond
 	d := w.last(2 * time.Second)
-	wantSentence(t, d, explain.CauseNone, "No cause found, but time passes after responses have begun", "a tenth of the calls last ")
+	wantSentence(t, d, explain.CauseNone, "Healthy, as far as gateways can tell. Time passes after responses have begun", "a tenth of the calls last ")
 	slow := serving(home)
 	slow.Degraded = federation.Degradation{Symptom: federation.SymptomSlow, Here: 160, Limit: 300 * time.Millisecond, Needs: federation.NeedsMove}
-	wantSentence(t, stateOf(slow).Tell(d), explain.CauseNone, "16 % of the calls were slower than 300ms here", ". Time passes after responses have begun")
+	wantSentence(t, tell(stateOf(slow), w.observe().Report.Of(checkout)), explain.CauseNone, "16 % of calls took longer than 300ms in us-east; calls move for this only if the RoutingPolicy has `degraded: Move`", ". Time passes after responses have begun")
 }
 
 func TestAPortThatIsNotReadSaysWhatIsUnseen(t *testing.T) {
-	for protocol, want := range map[federation.Protocol]string{"": "on a plain TCP port gateways count connections", federation.UDP: "on a UDP port gateways count flows"} {
+	for protocol, want := range map[federation.Protocol]string{"": "On a plain TCP port gateways count connections", federation.UDP: "On a UDP port gateways count flows"} {
 		w, port, stats := newWorld(1), checkout, table.RequestStats{Count: 1}
 		port.Protocol = protocol
 		stats.Split.Gateways.Observe(time.Millisecond)
 		w.input.Decisions[port] = routing.Decision{Port: port, Candidates: []routing.Candidate{serving(home)}}
 		w.now, w.input.Requests = time.Minute, table.Requests{port: {home: stats}}
-		wantSentence(t, w.observe().Of(port), explain.CauseNone, "No cause found, but "+want, "cannot see the errors inside them. 0 of 1 ")
+		wantSentence(t, w.observe().Of(port), explain.CauseNone, "Healthy, as far as gateways can tell. "+want, "cannot see the errors inside them. 0 of 1 ")
 	}
 }
 

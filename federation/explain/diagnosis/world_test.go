@@ -19,6 +19,17 @@ const self, home, standby federation.ClusterName = "eu-west", "us-east", "us-wes
 
 var checkout = federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "checkout"}, Port: 80}
 
+// report words the analyses that it is asked for.
+type report struct{ *diagnosis.Report }
+
+func (r report) Of(port federation.ServicePort) explain.Diagnosis {
+	return diagnosis.Render(new(r.Report.Of(port)), diagnosis.Operator)
+}
+
+func (r report) ForOwner(port federation.ServicePort) explain.Diagnosis {
+	return diagnosis.Render(new(r.Report.ForOwner(port)), diagnosis.Owner)
+}
+
 // faults are what is wrong in a world. The zero value is nothing.
 type faults struct {
 	// slow is added to the share slowShare of the pods' answers. hang and fail are shares too.
@@ -161,7 +172,7 @@ func (w *world) step() explain.Diagnosis {
 	return w.observe().Of(checkout)
 }
 
-func (w *world) observe(degraded ...table.DegradedTarget) *diagnosis.Report {
+func (w *world) observe(degraded ...table.DegradedTarget) report {
 	lag := w.faults.own + w.faults.peer
 	w.input.Now, w.input.Wall = w.now, time.Date(2027, 1, 4, 14, 0, 0, 0, time.UTC).Add(w.now)
 	w.input.Gateways = []*table.GatewayReport{{Degraded: degraded, Paths: []table.PathReport{
@@ -173,7 +184,7 @@ func (w *world) observe(degraded ...table.DegradedTarget) *diagnosis.Report {
 	if w.pool.Open > 0 {
 		w.input.Gateways[0].Pools = map[federation.ServicePort]table.Pool{checkout: w.pool}
 	}
-	return w.tracker.Observe(&w.input)
+	return report{w.tracker.Observe(&w.input)}
 }
 
 // play returns the diagnoses of some time.
