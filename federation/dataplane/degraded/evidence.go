@@ -33,6 +33,7 @@ func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 		return thousandths((main.weight()*float64(a) + rare.weight()*float64(b)) / 1000)
 	}
 	sum.Here, sum.There, sum.Moved = mean(d.Here, e.Here), mean(d.There, e.There), mean(d.Moved, e.Moved)
+	sum.Veto.Share = mean(vetoedShare(d.Veto, sum.Veto), vetoedShare(e.Veto, sum.Veto))
 	if t.group.together() {
 		sum.Moved = max(d.Moved, e.Moved)
 	}
@@ -45,6 +46,14 @@ func (t *Target) Evidence(now time.Duration) (federation.Degradation, bool) {
 		sum.Only = main.name()
 	}
 	return sum, true
+}
+
+// vetoedShare is a class's part in the veto that is reported: none if its own names another cluster or symptom.
+func vetoedShare(own, reported federation.Veto) uint16 {
+	if own.Cluster != reported.Cluster || own.Symptom != reported.Symptom {
+		return 0
+	}
+	return own.Share
 }
 
 // weight is the class's share in the calls.

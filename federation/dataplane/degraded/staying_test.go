@@ -216,3 +216,11 @@ func TestAStallOfTheGatewayHidesNoFailures(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedMoveHasTheDenominatorOfItsEvidence(t *testing.T) {
+	w := afterOnset(1, 20, 0.3, byClass(well, fails), byClass(well, fails))
+	w.run(30 * time.Second)
+	if d := w.evidence(); d.Only != federation.Writes || d.Veto.Cluster == "" || d.Here > 500 || d.Veto.Share != d.Here {
+		t.Errorf("both clusters fail every write: %s", d)
+	}
+}
