@@ -36,6 +36,9 @@ type suspect struct {
 type verdict struct {
 	analysis, forOwner Analysis
 	at                 time.Duration
+	// root is the port that is blamed, and home the cluster that has usually served its caller.
+	root federation.ServicePort
+	home federation.ClusterName
 }
 
 func newChains(t *Tracker, in *Input) *chains {
@@ -71,11 +74,17 @@ func (c *chains) follow(out *Report) {
 		}
 	}
 	for port, s := range c.suspects {
-		if !s.own.Cause.OfPods() || s.own.Drill != "" || s.heaviest.direct() {
-			continue
+		switch {
+		case c.displaced(port, s):
+			v := s.port.verdict
+			out.Ports[port], out.ForOwners[port] = c.afterMove(s, v, &v.analysis), c.afterMove(s, v, &v.forOwner)
+			troubled[port.Service] = true // its few calls to the dependency must not become the baseline
+		case s.own.Cause.OfPods() && s.own.Drill == "" && !s.heaviest.direct():
+			v := c.verdict(port, s, out)
+			out.Ports[port], out.ForOwners[port] = v.analysis, v.forOwner
+		case candidateOf(new(c.in.Decisions[port]), c.in.Self).Degraded.IsZero() && s.port.verdict != nil && c.in.Now-s.port.verdict.at > trialsWithin:
+			s.port.verdict = nil // a later move has a cause of its own
 		}
-		v := c.verdict(port, s, out)
-		out.Ports[port], out.ForOwners[port] = v.analysis, v.forOwner
 	}
 	c.mentionDependencies(out)
 	for service, pairs := range c.pairs {
@@ -177,6 +186,19 @@ func (c *chains) path(from []blame, visited map[federation.ServicePort]bool) []b
 	return nil
 }
 
+// displaced says whether a port's calls have left this cluster because of a dependency that has left its own, and is still away.
+// The pods here then get too few calls to show the dependency again, and only the earlier verdict knows of it.
+func (c *chains) displaced(port federation.ServicePort, s *suspect) bool {
+	v, own := s.port.verdict, &s.own
+	if v == nil || v.home == "" || len(s.blames) > 0 || own.Drill != "" || s.heaviest.direct() {
+		return false
+	}
+	onlyHere := own.Cause == explain.CauseNone || own.Cluster == c.in.Self && (own.Cause.OfPods() || own.Cause == explain.CauseUndecided)
+	here := candidateOf(new(c.in.Decisions[port]), c.in.Self)
+	root, imported := c.in.Decisions[v.root]
+	return onlyHere && here.Degraded.Moved > 0 && here.Degraded.Symptom != federation.SymptomCheck && imported && candidateOf(&root, v.home).Share == 0
+}
+
 // verdict follows the calls of a port whose pods are at fault.
 func (c *chains) verdict(port federation.ServicePort, s *suspect, out *Report) verdict {
 	// Once its calls have moved away, a cluster gets a try only now and then. A verdict lasts until the next one.
@@ -207,7 +229,7 @@ func (c *chains) verdict(port federation.ServicePort, s *suspect, out *Report) v
 	if c.suspects[root] != nil {
 		rootAnalysis = c.unblamed(root)
 	}
-	v := verdict{analysis: c.blamed(port, path, &rootAnalysis), at: c.in.Now}
+	v := verdict{analysis: c.blamed(port, path, &rootAnalysis), at: c.in.Now, root: root, home: path[len(path)-1].usualCluster}
 	v.forOwner = v.analysis
 	if i := slices.IndexFunc(path, func(b blame) bool { return b.name.Port.Service.Namespace != port.Service.Namespace }); i >= 0 {
 		v.forOwner = c.blamed(port, path[:i+1], nil)

@@ -17,6 +17,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain/diagnosis"
 )
 
+const trialEvery = 200
+
 // tier is one service of an application whose pods are all in home, unless it has moved.
 type tier struct {
 	port federation.ServicePort
@@ -28,6 +30,9 @@ type tier struct {
 	// fail and hang are the shares of its requests that do so for its own reasons.
 	fail, hang float64
 	moved      bool
+	// left is the gateways' evidence for sending its calls to the standby, whose pods call nothing that home sees.
+	// One call in trialEvery still goes home.
+	left federation.Degradation
 	// pooled says that its callers hold connections to it, in which gateways see no requests.
 	pooled bool
 	// near is its policy's list, and fenced says that it has an active cluster.
@@ -75,6 +80,10 @@ func drawApplication(t *rapid.T) *application {
 func (a *application) lastTier() *tier { return a.tiers[len(a.tiers)-1] }
 
 func (a *application) call(from federation.ServiceName, to *tier, depth int) (took time.Duration, failed, hung bool) {
+	if !to.left.IsZero() && a.random.IntN(trialEvery) > 0 {
+		a.count(table.PairTarget{CallPair: federation.CallPair{Caller: from, Port: to.port}, Cluster: standby}, to.takes, 66*time.Millisecond, false, false)
+		return to.takes, false, false
+	}
 	took = time.Duration(float64(to.takes) * math.Exp(0.3*a.random.NormFloat64()))
 	failed, hung = a.random.Float64() < to.fail, a.random.Float64() < to.hang
 	for i := 0; i < to.times && to.next != nil && !hung && depth < 6; i++ {
@@ -144,6 +153,7 @@ func (a *application) step() report {
 		if one.moved {
 			candidates = []routing.Candidate{{Cluster: standby, In: true, Share: 1000, Reason: routing.ReasonHealthy}, {Cluster: home, Reason: routing.ReasonNoReadyEndpoints}}
 		}
+		candidates[0].Degraded = one.left
 		for i := range candidates {
 			candidates[i].Region = in.Members[candidates[i].Cluster].Region
 		}
@@ -236,6 +246,36 @@ func TestAMovedDependencyIsNamedWithTheWayThere(t *testing.T) {
 	a.lastTier().moved = false
 	if d := a.after(20 * time.Second).Of(a.tiers[0].port); d.Cause != explain.CauseNone {
 		t.Errorf("after the return: %s", d)
+	}
+}
+
+func TestAMovedDependencyStaysTheCauseAfterItsCallerHasMovedToo(t *testing.T) {
+	for _, dependency := range []string{"shop/route", "maps/route"} {
+		a := newApplication(1, "shop/front", dependency)
+		front, route := a.tiers[0], a.lastTier()
+		front.times = 10
+		a.after(time.Minute)
+		route.moved = true
+		a.after(10 * time.Second)
+		front.left = federation.Degradation{Symptom: federation.SymptomAbandoned, Here: 1000, Moved: 1000, Other: standby}
+		var last report
+		for since := time.Duration(0); since < 5*time.Minute; since += diagnosis.Interval {
+			last = a.step()
+			if d := last.Of(front.port); d.Cause != explain.CauseDependency || d.Root.Service != dependency {
+				t.Fatalf("%s after the front has moved: %s: %s", since, d.Cause, d)
+			}
+		}
+		for last = a.step(); strings.HasPrefix(last.Of(front.port).Finding, "Slow because"); { // a trial shows the dependency again
+			last = a.step()
+		}
+		wantSentence(t, last.Of(front.port), explain.CauseDependency, "Calls have left us-east because `front` calls ", "route` has no ready pod in us-east.", "spec.near")
+		if owner := last.ForOwner(front.port); strings.Contains(owner.Finding, "no ready pod") != (dependency == "shop/route") {
+			t.Errorf("the owner of shop reads: %s", owner)
+		}
+		route.moved = false
+		if d := a.after(20 * time.Second).Of(front.port); d.Cause == explain.CauseDependency {
+			t.Errorf("after the dependency's return: %s", d)
+		}
 	}
 }
 

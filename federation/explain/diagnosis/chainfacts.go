@@ -140,6 +140,23 @@ func (c *chains) blamed(port federation.ServicePort, path []blame, root *Analysi
 	return a
 }
 
+// afterMove is the analysis of a displaced port. It keeps the cause and the steps of an earlier one, and drops its figures.
+func (c *chains) afterMove(s *suspect, v *verdict, earlier *Analysis) Analysis {
+	calls, _ := findFact[blamedCalls](earlier.Facts)
+	calls.leftBy, calls.got, calls.away = c.in.Self, pairFigures{}, absence{}
+	if !earlier.hasStep(askOwners) { // why another namespace's service has moved is not for this reader
+		winner, _ := c.in.Decisions[v.root].Winner()
+		calls.to, calls.away = winner.Cluster, c.absence(v.root, v.home)
+	}
+	a := s.own
+	a.Cause, a.Detail, a.Evidence, a.Cluster, a.Root = explain.CauseDependency, "", "", earlier.Cluster, earlier.Root
+	a.Facts, a.Steps = []Fact{calls}, earlier.Steps
+	if way, found := findFact[callPath](earlier.Facts); found {
+		a.addFacts(way)
+	}
+	return a
+}
+
 // rootFact is the root's own finding. Of a move whose reason the blamed calls tell, only the time is left to tell.
 func rootFact(last blame, root *Analysis, calls *blamedCalls) Fact {
 	if _, moved := findFact[detour](root.Facts); moved && len(root.Facts) == 1 && calls.away.cluster != "" {

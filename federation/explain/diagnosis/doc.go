@@ -12,12 +12,13 @@
 //
 // Invariants:
 //  1. A cause rests on the last table.UseWindow. The exceptions are a degraded cluster that has not answered since and
-//     a few slow tries, for which the sentence gives the age of the evidence, and outliers among pods.
+//     a few slow tries, for which the sentence gives the age of the evidence, outliers among pods, and a dependency that has driven calls away.
 //  2. A time that no gateway has measured never names a cause.
 //  3. A baseline does not learn while its target has a finding, unless that has lasted for newUsual.
 //  4. Memory is bounded by maxTargets baselines and removed ports, historyPoints for each of their ports, and maxPairs.
 //  5. A sentence names no pod of Causeway's or of another cluster. One for a namespace's owner tells of another namespace only what the calls
 //     of the owner's pods have got.
-//  6. Following calls never changes whether a port has a cause, how many of its calls fail, or its own drill.
+//  6. Following calls never changes how many of a port's calls fail, or its own drill. It gives a cause to a port without one only
+//     while a dependency's move keeps the port's calls from this cluster.
 //  7. No decision depends on the words of a fact or a step.
 package diagnosis
