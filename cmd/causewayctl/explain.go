@@ -22,13 +22,15 @@ import (
 func explainCommand(f *flags) *cobra.Command {
 	var from, namespace string
 	var request explain.Request
+	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "explain SERVICE --from CLUSTER",
 		Short: "Show where a service's traffic goes, and why",
-		Long: `Say why a cluster's calls to a service are slow or fail, and show where they go. For each
-cluster that exports the service it prints the share of traffic, the result of every routing
-rule, and the age of the data that the rule used. With only the rights of the service's
-namespace it prints the cause and the route that its ServiceImport records.
+		Long: `Say whether a cluster's calls to a service are healthy or why they are slow or fail, what to
+do next, and where they go. A table has each cluster that exports the service. --verbose adds
+what callers got, the settings in force, and the result of every routing rule with the age of
+its data. With only the rights of the service's namespace it prints the cause and the route
+that its ServiceImport records.
 
   IN       whether the cluster may get calls; WHY gives the reason
   TIER     order of attempts: tier 0 is tried first
@@ -40,7 +42,7 @@ SERVICE is name, namespace/name or namespace/name:port. Add /UDP after a UDP por
 With --method, --path or --header it shows which rule of an HTTPRoute or GRPCRoute such
 a request matches, and then explains that rule's backends. A gRPC call is a POST to
 /SERVICE/METHOD.`,
-		Example: "  causewayctl explain checkout -n shop --from eu-west\n  causewayctl explain shop/checkout:80 --from eu-west -o json\n" +
+		Example: "  causewayctl explain checkout -n shop --from eu-west\n  causewayctl explain shop/checkout --verbose\n  causewayctl explain shop/checkout:80 --from eu-west -o json\n" +
 			"  causewayctl explain shop/orders --from eu-west --method POST --path /carts -H X-Tenant:acme",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -60,7 +62,7 @@ a request matches, and then explains that rule's backends. A gRPC call is a POST
 			}
 			op, err := f.leader(cmd.Context(), from)
 			if err == nil {
-				err = runExplain(cmd.Context(), f, op, service, asked)
+				err = runExplain(cmd.Context(), f, op, service, asked, verbose)
 			}
 			if apierrors.IsForbidden(err) && asked == nil {
 				return explainRecorded(cmd.Context(), f, from, service)
@@ -70,6 +72,7 @@ a request matches, and then explains that rule's backends. A gRPC call is a POST
 	}
 	cmd.Flags().StringVar(&from, "from", "", "kubeconfig context of the calling cluster (default: --context)")
 	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "namespace of SERVICE, if it names none (default: the context's namespace)")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "also print what callers got, the settings and each routing rule; JSON always has them")
 	cmd.Flags().StringVar(&request.Method, "method", http.MethodGet, "method of a request to explain")
 	cmd.Flags().StringVar(&request.Path, "path", "/", "path of a request to explain, with its query")
 	cmd.Flags().StringArrayVarP(&request.Headers, "header", "H", nil, "header of a request to explain, as 'Name: value'; may be repeated")
@@ -77,14 +80,18 @@ a request matches, and then explains that rule's backends. A gRPC call is a POST
 }
 
 // runExplain prints the decisions for a service or, unless request is nil, for that request to it.
-func runExplain(ctx context.Context, f *flags, op *adminapi.Client, service string, request *explain.Request) (err error) {
+func runExplain(ctx context.Context, f *flags, op *adminapi.Client, service string, request *explain.Request, verbose bool) (err error) {
 	var answer []explain.Service
-	text := func(w io.Writer) { explainTable(w, answer) }
+	ports := explainShort
+	if verbose {
+		ports = explainTable
+	}
+	text := func(w io.Writer) { ports(w, answer) }
 	if request == nil {
 		answer, err = op.Explain(ctx, service)
 	} else {
 		answer, err = op.ExplainRequest(ctx, service, *request)
-		text = func(w io.Writer) { explainRequestText(w, *request, answer) }
+		text = func(w io.Writer) { explainRequestText(w, *request, answer, ports) }
 	}
 	if err != nil {
 		return err
@@ -139,23 +146,8 @@ func explainTable(w io.Writer, services []explain.Service) {
 		if i > 0 {
 			_, _ = fmt.Fprintln(w)
 		}
-		if s.Diagnosis != nil {
-			say(w, "%s\n", s.Diagnosis)
-		}
-		if s.AccessDenied {
-			explainDeniedText(w, s)
-			inheritedAccessText(w, s.InheritedAccess)
-			ignoredText(w, s.IgnoredExports)
+		if !explainOpening(w, &s) {
 			continue
-		}
-		_, _ = fmt.Fprintf(w, "%s:%s from %s goes to %s%s\n", s.Service, portText(s.Port, s.Protocol), s.From, goesText(s), movesText(s))
-		for _, c := range s.Candidates {
-			if c.Held {
-				say(w, "%s", heldText(s.Service, c.Cluster))
-			}
-			if c.Degraded != nil {
-				_, _ = fmt.Fprintf(w, "Degraded in %s: %s\n", c.Cluster, s.DegradedText(c))
-			}
 		}
 		answersText(w, s)
 		splitsText(w, s.Diagnosis)
@@ -167,9 +159,9 @@ func explainTable(w io.Writer, services []explain.Service) {
 		if s.Follows != "" {
 			say(w, "%s", s.Follows)
 		}
-		_, _ = fmt.Fprintf(w, "On a partition: %s; health records: %s\n", orNone(s.OnPartition), maxAge(s.MaxRecordAgeMS))
+		partitionText(w, &s)
 		if s.Stays != "" {
-			_, _ = fmt.Fprintf(w, "A degraded cluster keeps its traffic, because of %s\n", s.Stays)
+			_, _ = fmt.Fprintf(w, "A degraded cluster keeps its traffic, because the RoutingPolicy has %s\n", s.StaysSetting())
 		}
 		explainHTTPText(w, s.HTTP)
 		explainRulesText(w, s)
@@ -179,13 +171,18 @@ func explainTable(w io.Writer, services []explain.Service) {
 		_, _ = fmt.Fprintln(w)
 		_, _ = fmt.Fprintln(w, "CLUSTER\tREGION\tIN\tTIER\tSHARE\tWANTED\tWHY\tREADY\tCAP\tLOAD\tERRORS\tZONES\tHEALTH AGE\tVERDICT\tFOR\tRTT")
 		for _, c := range s.Candidates {
-			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%.1f%%\t%.1f%%\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", c.Cluster, c.Region, in(c), unless(!c.In, fmt.Sprint(c.Tier)),
-				100*c.Share, 100*c.Want, c.Reason, ready(c), capacity(c), percent(c.LoadPerMille), errorsText(c), zones(c), unless(!c.HealthKnown, age(c.HealthAgeMS)), c.Verdict, unless(c.Cluster == s.From, age(c.VerdictAgeMS)), rtt(c.RTTMS))
+			_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
+				candidateCells(&c), ready(c), capacity(c), percent(c.LoadPerMille), errorsText(c), zones(c), unless(!c.HealthKnown, age(c.HealthAgeMS)), c.Verdict, unless(c.Cluster == s.From, age(c.VerdictAgeMS)), rtt(c.RTTMS))
 		}
 		for _, c := range s.Candidates {
 			stepsText(w, c)
 		}
 	}
+}
+
+// candidateCells are the columns from CLUSTER to WHY.
+func candidateCells(c *explain.Candidate) string {
+	return fmt.Sprintf("%s\t%s\t%s\t%s\t%.1f%%\t%.1f%%\t%s", c.Cluster, c.Region, in(*c), unless(!c.In, fmt.Sprint(c.Tier)), 100*c.Share, 100*c.Want, c.Reason)
 }
 
 // answersText shows what callers have got from each cluster. It adds their total if some calls have reached no candidate.
@@ -250,8 +247,8 @@ func movesText(s explain.Service) string {
 	}{
 		{s.Moving, "shifting towards the wanted shares"},
 		{s.Waiting, "waiting for a recovered cluster to stay healthy"},
-		{s.DwellLeftMS > 0, age(s.DwellLeftMS) + " of the dwell left"},
-		{s.Advised, "mode Advise: traffic would move in mode Automatic"},
+		{s.DwellLeftMS > 0, age(s.DwellLeftMS) + " of the dwell time left"},
+		{s.Advised, "traffic would move, but the policy has `mode: Advise`"},
 		{s.Shed > 0, fmt.Sprintf("%.1f%% is refused for lack of capacity", 100*s.Shed)},
 	} {
 		if one.holds {
@@ -262,6 +259,25 @@ func movesText(s explain.Service) string {
 		return ""
 	}
 	return " (" + strings.Join(out, "; ") + ")"
+}
+
+var partitionEffects = map[federation.PartitionPolicy]string{
+	federation.PartitionKeep:               "keeps its place in the order",
+	federation.PartitionDemote:             "is tried last",
+	federation.PartitionWithdraw:           "gets no calls",
+	federation.PartitionWithdrawWithQuorum: "is tried last, and gets no calls once most clusters cannot reach it",
+}
+
+// partitionText says what becomes of a cluster from which this one gets no news.
+func partitionText(w io.Writer, s *explain.Service) {
+	if s.OnPartition != "" {
+		say(w, "A cluster that this one cannot reach %s (onPartition: %s)", partitionEffects[federation.PartitionPolicy(s.OnPartition)], s.OnPartition)
+	}
+	if s.MaxRecordAgeMS == 0 {
+		say(w, "A cluster's last report of its pods counts however old it is (no maxRecordAge)")
+	} else {
+		say(w, "A cluster's last report of its pods counts for %s (maxRecordAge)", age(s.MaxRecordAgeMS))
+	}
 }
 
 func maxAge(ms int64) string {

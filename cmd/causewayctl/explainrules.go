@@ -10,7 +10,7 @@ import (
 )
 
 // explainRequestText says what each port does with a request, and then explains the imports that get it.
-func explainRequestText(w io.Writer, request explain.Request, services []explain.Service) {
+func explainRequestText(w io.Writer, request explain.Request, services []explain.Service, explainPorts func(io.Writer, []explain.Service)) {
 	for i, s := range services {
 		if i > 0 {
 			say(w, "")
@@ -36,7 +36,7 @@ func explainRequestText(w io.Writer, request explain.Request, services []explain
 		}
 		if len(decisions) > 0 {
 			say(w, "")
-			explainTable(w, decisions)
+			explainPorts(w, decisions)
 		}
 	}
 }

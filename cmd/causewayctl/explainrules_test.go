@@ -18,7 +18,7 @@ func TestRoutesInText(t *testing.T) {
 		var b strings.Builder
 		one := orders
 		one.Request = &result
-		explainRequestText(&b, explain.Request{Method: "GET", Path: "/a"}, []explain.Service{one})
+		explainRequestText(&b, explain.Request{Method: "GET", Path: "/a"}, []explain.Service{one}, explainTable)
 		return b.String()
 	}
 	var plain, impact strings.Builder

@@ -3,7 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,8 +19,8 @@ import (
 
 func exportCommand(f *flags) *cobra.Command {
 	health, primary := federation.HealthCheckSettings{}, federation.HealthCheckSettings{Primary: true}
-	cmd := serviceCommand(f, &cobra.Command{
-		Use:   "export SERVICE",
+	cmd := servicesCommand(f, &cobra.Command{
+		Use:   "export SERVICE...",
 		Short: "Make a Service reachable from all clusters",
 		Long: `Create a ServiceExport for a Service, and wait until it is published. Pods in every
 cluster that has the namespace can then call NAME.NAMESPACE.svc.clusterset.local.
@@ -29,8 +31,9 @@ Give every cluster's export the same check.
 
 With --primary-check, a promotion opens this cluster only when one of the pods is the primary.
 
-SERVICE is name or namespace/name.`,
+SERVICE is name or namespace/name. Of several, one that fails does not stop the others.`,
 		Example: `  causewayctl export shop/checkout --context us-east
+  causewayctl export -n shop frontend customer driver route
   causewayctl export shop/checkout --health-check HTTP --health-check-path /healthz
   causewayctl export shop/db --health-check PostgreSQL --primary-check HTTP --primary-check-port 8008 --primary-check-path /primary`,
 	}, func(ctx context.Context, kube client.Client, service client.ObjectKey) error {
@@ -63,13 +66,13 @@ SERVICE is name or namespace/name.`,
 }
 
 func unexportCommand(f *flags) *cobra.Command {
-	return serviceCommand(f, &cobra.Command{
-		Use:   "unexport SERVICE",
+	return servicesCommand(f, &cobra.Command{
+		Use:   "unexport SERVICE...",
 		Short: "Stop exporting a Service from this cluster",
 		Long: `Delete a Service's ServiceExport, and wait until it is withdrawn. The Service itself
 and the exports of other clusters stay.
 
-SERVICE is name or namespace/name.`,
+SERVICE is name or namespace/name. Of several, one that fails does not stop the others.`,
 		Example: "  causewayctl unexport shop/checkout --context us-east",
 	}, func(ctx context.Context, kube client.Client, service client.ObjectKey) error {
 		existed, warnings, err := serviceexport.Unexport(ctx, kube, service)
@@ -89,21 +92,48 @@ SERVICE is name or namespace/name.`,
 
 // serviceCommand completes a command whose argument is a Service.
 func serviceCommand(f *flags, cmd *cobra.Command, run func(context.Context, client.Client, client.ObjectKey) error) *cobra.Command {
+	servicesCommand(f, cmd, run).Args = cobra.ExactArgs(1)
+	return cmd
+}
+
+// servicesCommand completes a command that does the same for each of several Services. A malformed name stops it before the first.
+func servicesCommand(f *flags, cmd *cobra.Command, run func(context.Context, client.Client, client.ObjectKey) error) *cobra.Command {
 	given := cmd.Flags().StringP("namespace", "n", "", "namespace of SERVICE, if it names none (default: the context's namespace)")
 	timeout := cmd.Flags().Duration("timeout", time.Minute, "how long to wait for the operator")
-	cmd.Args = cobra.ExactArgs(1)
+	cmd.Args = cobra.MinimumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		service, err := f.serviceKey(args[0], *given)
-		if err != nil {
-			return err
+		var services []client.ObjectKey
+		for _, arg := range args {
+			service, err := f.serviceKey(arg, *given)
+			if err != nil {
+				return err
+			}
+			if !slices.Contains(services, service) {
+				services = append(services, service)
+			}
 		}
 		kube, err := f.kube()
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(cmd.Context(), *timeout)
-		defer cancel()
-		return run(ctx, kube, service)
+		return forEachService(cmd.Context(), services, *timeout, func(ctx context.Context, service client.ObjectKey) error { return run(ctx, kube, service) })
 	}
 	return cmd
+}
+
+// forEachService gives each service its own timeout, and goes on after a failure unless ctx has ended.
+func forEachService(ctx context.Context, services []client.ObjectKey, timeout time.Duration, run func(context.Context, client.ObjectKey) error) error {
+	var failures []error
+	for _, service := range services {
+		bounded, cancel := context.WithTimeout(ctx, timeout)
+		err := run(bounded, service)
+		cancel()
+		if err != nil && len(services) > 1 {
+			err = fmt.Errorf("%s: %w", service, err)
+		}
+		if failures = append(failures, err); err != nil && ctx.Err() != nil {
+			break
+		}
+	}
+	return errors.Join(failures...)
 }

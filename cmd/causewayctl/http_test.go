@@ -46,7 +46,7 @@ func TestExplainShowsHTTPAndWhereItHasNoEffect(t *testing.T) {
 	} {
 		var out strings.Builder
 		explainTable(&out, throughJSON(t, explain.Explained([]routing.Decision{d})))
-		if !strings.Contains(out.String(), "records: of any age\n"+want+"\nCLUSTER") {
+		if !strings.Contains(out.String(), "(no maxRecordAge)\n"+want+"\nCLUSTER") {
 			t.Errorf("want %q in:\n%s", want, &out)
 		}
 	}

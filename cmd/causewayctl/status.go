@@ -21,18 +21,21 @@ const targetLegend = `  READY    ready endpoints / all endpoints in the serving 
   -        unknown, or not applicable`
 
 func statusCommand(f *flags) *cobra.Command {
-	return &cobra.Command{
+	var namespace string
+	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the federation's clusters, links, gateways and services",
 		Long: `Show the federation as one cluster sees it: its connection to the policy store, the
 other clusters, the links between regions, its own gateways, and where each imported
 service is routed. During a network fault the views differ, so query more than one cluster.
+With --namespace it shows only that namespace's services, and what concerns all services.
 
   VERDICT  this cluster's conclusion about another one; FOR is how long it has held
-  PROOF    age of the latest evidence for the verdict
+  SEEN     how long ago the latest evidence for the verdict arrived
   TABLE    version of a gateway's route table: 1/11 is table 11 of leader term 1
 ` + targetLegend,
 		Example: `  causewayctl status --context eu-west
+  causewayctl status -n shop
   causewayctl status -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -44,12 +47,33 @@ service is routed. During a network fault the views differ, so query more than o
 			if err != nil {
 				return err
 			}
+			if namespace != "" {
+				s = s.OfNamespace(namespace)
+				return f.print(s, func(w io.Writer) { namespaceTable(w, s, namespace) })
+			}
 			return f.print(s, func(w io.Writer) { statusTable(w, s) })
 		},
 	}
+	cmd.Flags().StringVarP(&namespace, "namespace", "n", "", "show only the services of this namespace (default: all)")
+	return cmd
 }
 
 func statusTable(w io.Writer, s explain.Status) {
+	statusHeader(w, s)
+	clusterTables(w, s)
+	serviceTables(w, s)
+}
+
+// namespaceTable is statusTable without the clusters, links and gateways.
+func namespaceTable(w io.Writer, s explain.Status, namespace string) {
+	if statusHeader(w, s); len(s.Services) == 0 {
+		say(w, "\n%s imports no service of namespace %s.", s.Cluster, namespace)
+		return
+	}
+	serviceTables(w, s)
+}
+
+func statusHeader(w io.Writer, s explain.Status) {
 	_, _ = fmt.Fprintf(w, "Federation %s as cluster %s sees it (operator %s, epoch %d)\n", s.Federation, s.Cluster, s.Replica, s.Epoch)
 	_, _ = fmt.Fprintf(w, "Policy store: %s, revision %d, %s%s\n", s.Store.Reason, s.Store.Revision, proved(s.Store), note(s.Store.Message))
 	if s.Store.Warning != "" {
@@ -84,7 +108,10 @@ func statusTable(w io.Writer, s explain.Status) {
 	for _, d := range s.Drills {
 		say(w, "DRILL: %s", d)
 	}
-	_, _ = fmt.Fprintln(w, "\nMEMBER\tREGION\tVERDICT\tFOR\tPROOF\tRTT\tCAUSE")
+}
+
+func clusterTables(w io.Writer, s explain.Status) {
+	_, _ = fmt.Fprintln(w, "\nMEMBER\tREGION\tVERDICT\tFOR\tSEEN\tRTT\tCAUSE")
 	for _, m := range s.Members {
 		_, _ = fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Name, m.Region, m.Verdict,
 			unless(m.Self, age(m.AgeMS)), unless(m.Self || m.ProofMS == 0 && m.Verdict == string(federation.Unknown), age(m.ProofMS)), rtt(m.RTTMS), m.Cause)
@@ -108,6 +135,9 @@ func statusTable(w io.Writer, s explain.Status) {
 	for _, g := range s.Gateways {
 		_, _ = fmt.Fprintf(w, "%s\t%t\t%s\t%d/%d%s\t%s\n", g.Instance, g.Connected, g.Advertise, g.TableEpoch, g.Table, behind(g), trouble(g))
 	}
+}
+
+func serviceTables(w io.Writer, s explain.Status) {
 	_, _ = fmt.Fprintln(w, "\nSERVICE\tPORT\tGOES TO\tREADY\tCAP\tLOAD\tERRORS\tRULE")
 	for _, svc := range s.Services {
 		c := goesTo(svc)
@@ -170,10 +200,14 @@ func linkState(l explain.Leg) string {
 	return l.State
 }
 
-// degradedTable lists the targets that serve badly and the ports that answer late, if there are any.
+// degradedTable lists the targets that serve badly and the ports that miss their objectives, if there are any.
 func degradedTable(w io.Writer, services []explain.Service) {
 	header := "\nSERVICE\tPORT\tCLUSTER\tSTATE\tEVIDENCE\n"
 	for _, s := range services {
+		if s.Burn != nil {
+			say(w, "%s%s\t%s\t-\tBurning\tthe error budget burns %s", header, s.Service, portText(s.Port, s.Protocol), s.Burn)
+			header = ""
+		}
 		if s.Late != nil {
 			_, _ = fmt.Fprintf(w, "%s%s\t%s\t-\tLate\t%s\n", header, s.Service, portText(s.Port, s.Protocol), s.Late)
 			header = ""

@@ -74,7 +74,7 @@ func (s *hotRODStory) awaitRides(t *testing.T) {
 func (s *hotRODStory) lose(t *testing.T) {
 	s.onset = time.Now()
 	s.follow(t, "Lose a service")
-	ctlIn(lost).Await(t, "explain shop/frontend", "goes to us-west", "Callers got from us-west")
+	ctlIn(lost).Await(t, "explain --verbose shop/frontend", "goes to us-west", "Callers got from us-west")
 	s.awaitRides(t)
 }
 

@@ -31,7 +31,7 @@ func predictions(t *testing.T) {
 
 	story.Contains(t, ctl(t, consumer, "simulate --lose region=us-east"), "shop/checkout:80", "us-west")
 	story.Contains(t, ctlIn(consumer).Exits(t, 2, "simulate --lose region=us-east --lose region=us-west"), "shop/checkout:80")
-	story.Contains(t, ctl(t, consumer, "explain shop/checkout"), "us-east", "us-west", "eu-west:shop/checkout")
+	story.Contains(t, ctl(t, consumer, "explain --verbose shop/checkout"), "us-east", "us-west", "eu-west:shop/checkout")
 }
 
 func sample(t *testing.T, name string) string {

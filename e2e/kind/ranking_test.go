@@ -65,7 +65,7 @@ func rankingInstall(t *testing.T) {
 func drainBesideFailing(t *testing.T) {
 	ctlIn(lost).Fails(t, "drain cluster "+backup, "shop/web fails its health check in "+consumer)
 	ctl(t, lost, "drain cluster --force", backup)
-	ctlIn(consumer).Await(t, "explain shop/web", "drained by")
+	ctlIn(consumer).Await(t, "explain --verbose shop/web", "drained by")
 	ctlIn(consumer).Await(t, "explain shop/web", "fail the health check in "+consumer+", 0 % in "+backup)
 	awaitPodBehind(t, shop(t).imported("web"), backup+"/web")
 	ctl(t, lost, "undrain cluster", backup)
@@ -81,9 +81,9 @@ func drainZoneBesideFailing(t *testing.T) {
 {apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, metadata: {name: zonal, labels: {kubernetes.io/service-name: zonal}},
   addressType: IPv4, ports: [{name: web, port: 8080}], endpoints: [{addresses: [%s], zone: zone-a}, {addresses: [%s], zone: zone-b}]}`, ip("spare"), ip("web")))
 	s.exportChecked(consumer, "zonal", checkedPorts)
-	ctlIn(consumer).Await(t, "explain shop/zonal", "50 % fail the health check")
+	ctlIn(consumer).Await(t, "explain --verbose shop/zonal", "50 % fail the health check")
 	ctl(t, lost, "drain zone zone-a --force")
-	ctlIn(consumer).Await(t, "explain shop/zonal", "0 of 2 endpoints ready")
+	ctlIn(consumer).Await(t, "explain --verbose shop/zonal", "0 of 2 endpoints ready")
 	awaitPodBehind(t, s.imported("zonal"), consumer+"/spare")
 	ctl(t, lost, "undrain zone zone-a")
 }
@@ -102,7 +102,7 @@ func relayBesideFailing(t *testing.T) {
 		rule("-I")
 		t.Cleanup(func() { rule("-D") })
 	}
-	ctlIn(consumer).Await(t, "explain shop/web", "via "+lost)
+	ctlIn(consumer).Await(t, "explain --verbose shop/web", "via "+lost)
 	awaitPodBehind(t, s.imported("web"), backup+"/web")
 	awaitPodBehind(t, "db-0."+backup+"."+s.imported("pods")+":8080", backup+"/db-0")
 	text, err := lab.Ctl(t.Context(), consumer, "", "simulate", "--lose", "cluster="+lost) // its exit code says the same

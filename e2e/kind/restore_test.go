@@ -88,7 +88,7 @@ func (s restoreStory) restore(t *testing.T) {
 func (restoreStory) carryOn(t *testing.T) {
 	checkoutIsAnsweredBy(t, backup) // its pods say the name of their kind cluster
 	story.Contains(t, ctl(t, consumer, "status"), "Policy store: Connected")
-	story.Contains(t, ctl(t, consumer, "explain shop/checkout"), "founder-and-consumer")
+	story.Contains(t, ctl(t, consumer, "explain --verbose shop/checkout"), "founder-and-consumer")
 	accountsIsClosed(t)
 	name := unique("web")
 	if _, err := lab.Apply(t.Context(), consumer, service(name, webSpec)+serviceExport(name), "--namespace", "shop", "apply", "-f", "-"); err != nil {
@@ -125,7 +125,7 @@ func accountsIsClosed(t *testing.T) {
 	if callAccounts(t) == nil {
 		t.Error("the consumer's own pods have answered, against the residency rule")
 	}
-	story.Contains(t, ctl(t, consumer, "explain shop/accounts"), "only-the-founder")
+	story.Contains(t, ctl(t, consumer, "explain --verbose shop/accounts"), "only-the-founder")
 }
 
 // checkoutIsAnsweredBy waits until the pods of a kind cluster answer the consumer.

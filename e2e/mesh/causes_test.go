@@ -246,7 +246,7 @@ func (s *scene) explainsHungPods(t *testing.T) {
 	w := s.calledWeb(t, eastFirst)
 	w.east.set(taking(time.Hour))
 	w.awaitCause(t, explain.CausePodsHang, "us-east")
-	w.author().Await(t, "explain "+w.id, "left before an answer")
+	w.author().Await(t, "explain --verbose "+w.id, "left before an answer")
 	w.awaitNone(t, func() { w.east.set(taking(podTime)) }, explain.CausePodsHang)
 }
 
@@ -256,7 +256,7 @@ func (s *scene) explainsFailingPods(t *testing.T) {
 	w.awaitCause(t, explain.CausePodsFail, "us-east")
 	w.west.set(answering(http.StatusInternalServerError))
 	w.author().AwaitFailure(t, "check --service "+w.id, "FAIL  calls", "calls failed in the last 10 s")
-	w.author().Await(t, "explain "+w.id, "failed (pod: ")
+	w.author().Await(t, "explain --verbose "+w.id, "failed (pod: ")
 	w.awaitNone(t, func() { w.east.set(taking(podTime)); w.west.set(taking(podTime)) }, explain.CausePodsFail)
 }
 

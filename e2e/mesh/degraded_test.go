@@ -55,8 +55,8 @@ func (s *scene) tellsDegraded(t *testing.T, w *watch) {
 	noError(t, caller.Apply(t.Context(), fmt.Sprintf(reportingPolicy, "Report")))
 	defer s.kubectl(t, "eu-west", "-n", "shop", "delete", "routingpolicy", "catalog")
 	c := s.callCatalog(t)
-	const explain = "explain shop/catalog"
-	s.author().Await(t, explain, "goes to us-east\n", "keeps its traffic, because of degraded: Report")
+	const explain = "explain --verbose shop/catalog"
+	s.author().Await(t, explain, "goes to us-east\n", "keeps its traffic, because the RoutingPolicy has `degraded: Report`")
 
 	var calling sync.WaitGroup
 	var enough atomic.Bool

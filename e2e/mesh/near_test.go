@@ -45,8 +45,8 @@ func (s *scene) promotesApplication(t *testing.T) {
 	middle.passOn(t, db)
 	db.author().Run(t, "promote "+db.id+" --to us-west")
 	awaitAllIn("us-west")
-	s.in("us-east").Await(t, "explain "+middle.id, "goes to us-west", "us-west is the active cluster of "+db.id)
-	s.in("us-east").Await(t, "explain "+front.id, "goes to us-west", "Kept near "+middle.id, middle.id+" follows its own dependencies out of us-east")
+	s.in("us-east").Await(t, "explain --verbose "+middle.id, "goes to us-west", "us-west is the active cluster of "+db.id)
+	s.in("us-east").Await(t, "explain --verbose "+front.id, "goes to us-west", "Kept near "+middle.id, middle.id+" follows its own dependencies out of us-east")
 	front.awaitRouted(t, "us-east", "AsPlanned", "us-east is not near "+middle.id)
 }
 

@@ -158,7 +158,7 @@ func (s *scene) explainsWrongTargetPort(t *testing.T) {
 	w.setEndpoint(t, "", 8081)
 	for _, cluster := range bothCallers {
 		w.awaitSentence(t, cluster, causeWithin, explain.DetailConnectionRefused, "Pods in us-east refuse connections on port 8081", "targetPort", "127.0.0.1")
-		w.in(cluster).Await(t, "explain "+w.id, "the gateway's own 5xx")
+		w.in(cluster).Await(t, "explain --verbose "+w.id, "the gateway's own 5xx")
 	}
 }
 

@@ -210,7 +210,7 @@ func (s *scene) losesStore(t *testing.T) {
 		return f
 	}
 	eventually(t, time.Minute, func() string {
-		out, err := s.ctl(t, cluster, "explain", "shop/checkout")
+		out, err := s.ctl(t, cluster, "explain", "--verbose", "shop/checkout")
 		if err != nil || !strings.Contains(out, "us-east") || !strings.Contains(out, "us-west") || strings.Contains(out, "Unknown") {
 			return fmt.Sprintf("explain: %v\n%s", err, out)
 		}

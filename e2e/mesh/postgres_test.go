@@ -171,7 +171,7 @@ func (d *database) refusesBadInput(t *testing.T) {
 	awaitReady := func(ready bool, want string) {
 		d.standby.pod.SetReady(ready)
 		eventually(t, time.Minute, func() string {
-			if out, _ := d.ctl(t, "us-east", "explain", "shop/orders-db"); !strings.Contains(out, "NotActive") || !strings.Contains(out, want+" endpoints ready (us-west") {
+			if out, _ := d.ctl(t, "us-east", "explain", "--verbose", "shop/orders-db"); !strings.Contains(out, "NotActive") || !strings.Contains(out, want+" endpoints ready (us-west") {
 				return out
 			}
 			return ""

@@ -136,7 +136,7 @@ func (s *proxyScene) reachesOutbound(t *testing.T) {
 	s.joins(t, "us-west", s.invite(t, "us-west", "--jurisdiction", "US"))
 	noError(t, s.ApplyShop(t.Context(), s.world.Clusters["us-west"]))
 	s.answers(t, "eu-west", "us-west")
-	s.in("us-west").AwaitText(t, "explain shop/checkout", "via us-east")
+	s.in("us-west").AwaitText(t, "explain --verbose shop/checkout", "via us-east")
 	s.in("us-west").AwaitText(t, "check", "both only dial out; reached via us-east")
 }
 

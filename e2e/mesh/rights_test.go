@@ -105,7 +105,7 @@ func (s *scene) servesOnCall(t *testing.T) {
 	noError(t, s.world.Clusters["eu-west"].Apply(t.Context(), strings.ReplaceAll(role, "pods/portforward", "pods/proxy"))) // no kubelet forwards ports here
 	engineer := s.userWith(t, "on-call", mesh.Namespace, "kind: Role, name: causeway-on-call")
 	for command, text := range map[string]string{
-		"status": "MEMBER", "explain shop/checkout": "VERDICT", "latency": "us-east", "simulate --lose region=us-east": "WOULD GO TO",
+		"status": "MEMBER", "explain --verbose shop/checkout": "VERDICT", "latency": "us-east", "simulate --lose region=us-east": "WOULD GO TO",
 	} {
 		story.AwaitText(t, text, func() string { return engineer(t, command) })
 	}

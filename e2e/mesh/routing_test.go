@@ -164,11 +164,11 @@ func (s *scene) spills(t *testing.T, pods []*testbed.Pod) {
 		ready(pods, step.ready)
 		s.awaitShare(t, "us-east", step.share)
 	}
-	out, err := s.ctl(t, "eu-west", "explain", "checkout", "-n", "shop")
+	out, err := s.ctl(t, "eu-west", "explain", "--verbose", "checkout", "-n", "shop")
 	if err != nil || !strings.Contains(out, "4 more endpoints become ready") {
 		t.Errorf("explain: %v\n%s", err, out)
 	}
-	keep(t, "explain checkout -n shop --from eu-west", out)
+	keep(t, "explain --verbose checkout -n shop --from eu-west", out)
 	ready(pods, 10)
 	s.awaitShare(t, "us-east", 1)
 }
@@ -295,11 +295,11 @@ func (s *scene) resides(t *testing.T) {
 	if failed == 0 {
 		t.Error("no request failed while the only allowed region was cut off: the run shows nothing")
 	}
-	out, err := s.ctl(t, "eu-west", "explain", "checkout", "-n", "shop")
+	out, err := s.ctl(t, "eu-west", "explain", "--verbose", "checkout", "-n", "shop")
 	if err != nil || !strings.Contains(out, "deniedRegions forbids us-west") {
 		t.Errorf("explain: %v\n%s", err, out)
 	}
-	keep(t, "explain checkout -n shop --from eu-west", out)
+	keep(t, "explain --verbose checkout -n shop --from eu-west", out)
 	if err := s.world.Clusters["us-east"].Isolate(false); err != nil {
 		t.Fatal(err)
 	}

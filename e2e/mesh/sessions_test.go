@@ -20,7 +20,7 @@ func (s *scene) keepsSessions(t *testing.T) {
 	for name, pod := range map[string]*webPod{"us-east": &w.east, "us-west": &w.west} {
 		pod.set(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Cluster", name) })
 	}
-	w.author().Await(t, "explain "+w.id, "Sessions by the cookie route", "as GETs are: POST /search", "50.0%")
+	w.author().Await(t, "explain --verbose "+w.id, "Sessions by the cookie route", "as GETs are: POST /search", "50.0%")
 	dialer := w.caller(t, "eu-west")
 	users := newUsers(t, dialer)
 	// Each gateway follows its table by itself, so the users are settled once several rounds agree.

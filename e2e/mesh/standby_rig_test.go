@@ -166,7 +166,7 @@ func (w *webService) awaitRouted(t *testing.T, cluster, reason, text string) {
 		got := w.kubectl(t, cluster, "-n", w.namespace, "get", "serviceimport", w.name, "--ignore-not-found", "-o", `jsonpath={.status.conditions[?(@.type=="Routed")]['reason','message']}`)
 		if !strings.HasPrefix(got, reason) || !strings.Contains(got, text) {
 			<-time.After(time.Second) // each look starts a process
-			explained, _ := w.ctl(t, cluster, "explain", w.id)
+			explained, _ := w.ctl(t, cluster, "explain", "--verbose", w.id)
 			return fmt.Sprintf("Routed of %s in %s is %q\n%s", w.name, cluster, got, explained)
 		}
 		return ""

@@ -107,7 +107,7 @@ func (s *scene) writesThroughRelay(t *testing.T) {
 }
 
 func (s *scene) showsRelay(t *testing.T) {
-	s.in("eu-west").AwaitText(t, "explain shop/orders-db", "via us-west")
+	s.in("eu-west").AwaitText(t, "explain --verbose shop/orders-db", "via us-west")
 	s.in("eu-west").AwaitText(t, "status", "reached via us-west")
 	s.in("eu-west").AwaitText(t, "check --service shop/orders-db", "goes to us-east via us-west")
 	s.in("eu-west").AwaitText(t, "check", "go via us-west")
@@ -150,7 +150,7 @@ metadata: {name: %[1]s, namespace: shop, annotations: {%[2]s}}
 			t.Fatalf("%s has answered, which only the relay leads to", served)
 		}
 	}
-	s.in("eu-west").AwaitText(t, "explain shop/catalog", "via us-west")
+	s.in("eu-west").AwaitText(t, "explain --verbose shop/catalog", "via us-west")
 	s.in("eu-west").AwaitText(t, "explain shop/profiles", "PathDead")
 
 	s.link(t, "eu-west<>eu-west-2 clear")

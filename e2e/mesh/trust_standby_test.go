@@ -25,7 +25,7 @@ func (a *accessScene) standbyInherits(t *testing.T) {
 	a.neighbour.is(t, refused)
 	a.web.is(t, served)
 	eventually(t, 10*time.Second, func() string {
-		if out, _ := a.ctl(t, "eu-west", "explain", "bank/"+tcpService); !strings.Contains(out, "us-east has no AccessPolicy for the service, and enforces those of us-west") {
+		if out, _ := a.ctl(t, "eu-west", "explain", "--verbose", "bank/"+tcpService); !strings.Contains(out, "us-east has no AccessPolicy for the service, and enforces those of us-west") {
 			return "explain does not say whose rules apply:\n" + out
 		}
 		return ""

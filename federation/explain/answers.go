@@ -149,3 +149,21 @@ func (l Late) String() string {
 	}
 	return text
 }
+
+// Burn is how many times as fast as a service's objectives allow its callers use up the error budget.
+type Burn struct {
+	Last5m float64 `json:"last5m"`
+	Last1h float64 `json:"last1h"`
+}
+
+func (b Burn) String() string {
+	return fmt.Sprintf("%s times as fast as the objectives allow over 5 minutes, and %s times over an hour", factor(b.Last5m), factor(b.Last1h))
+}
+
+// factor has a decimal only where that matters.
+func factor(times float64) string {
+	if times < 10 {
+		return fmt.Sprintf("%.1f", times)
+	}
+	return fmt.Sprintf("%.0f", times)
+}

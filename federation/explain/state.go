@@ -31,6 +31,8 @@ const (
 	DetailMovePending Detail = "MovePending"
 	// DetailLate means that more responses are late than latencyP99 allows.
 	DetailLate Detail = "LateResponses"
+	// DetailBudgetBurns means that callers have lately used up the error budget too fast.
+	DetailBudgetBurns Detail = "BudgetBurns"
 	// DetailControlPlane means that routes or endpoints may be out of date.
 	DetailControlPlane Detail = "ControlPlane"
 	// DetailRecorded stands for any of these where only the condition CallsHealthy was read, which has no field for it.
@@ -43,6 +45,9 @@ const (
 func (d *Diagnosis) NamesState() bool {
 	return d.Cause == CauseNone && d.Detail != "" && d.Detail != DetailConnectionsBusy
 }
+
+// Tells says whether the port's diagnosis begins with a state, so that another line need not repeat it.
+func (s *Service) Tells(state Detail) bool { return s.Diagnosis != nil && s.Diagnosis.Detail == state }
 
 // LeadWith puts a graver finding and its next step first. The diagnosis then no longer calls the port healthy.
 func (d *Diagnosis) LeadWith(finding, next string) {

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -16,6 +17,8 @@ type budgets struct {
 	// burns are as of then. The map is replaced, never written to.
 	burns     map[federation.ServiceName]routing.Burn
 	responses map[federation.ServicePort]Responses // likewise
+	// burning are the services that burn too fast, by name.
+	burning []federation.ServiceName
 }
 
 // update takes in what our gateways counted, and works out how fast each service burns its budget.
@@ -27,7 +30,7 @@ func (all *budgets) update(r *round, policies []*federation.Policy, router *rout
 	objectives := importedObjectives(r, policies, router)
 	calls := outcomes(r, objectives)
 	next := budgets{make(map[federation.ServiceName]*routing.Budget, len(objectives)), now, make(map[federation.ServiceName]routing.Burn, len(objectives)),
-		nextResponses(all.responses, r, objectives)}
+		nextResponses(all.responses, r, objectives), nil}
 	for svc, o := range objectives {
 		b := all.by[svc]
 		if b == nil {
@@ -35,8 +38,27 @@ func (all *budgets) update(r *round, policies []*federation.Policy, router *rout
 		}
 		b.Add(calls[svc].all, calls[svc].failed, calls[svc].late, now)
 		next.by[svc], next.burns[svc] = b, b.Burn(o, now)
+		if next.burns[svc].Fast() {
+			next.burning = append(next.burning, svc)
+		}
 	}
+	slices.SortFunc(next.burning, federation.ServiceName.Compare)
 	*all = next
+}
+
+// withBurning adds the burning services to the calls that a presence reports, as far as it has slots, so that each member can
+// show the burn on the service's policy. They get no figures, which would rewrite the presence all the time.
+func (all *budgets) withBurning(calls []federation.ServiceCalls) []federation.ServiceCalls {
+	out := slices.Clip(calls)
+	for _, svc := range all.burning {
+		if len(out) >= federation.MaxPresenceCalls {
+			break
+		}
+		if !slices.ContainsFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == svc }) {
+			out = append(out, federation.ServiceCalls{Service: svc, Burning: true})
+		}
+	}
+	return out
 }
 
 // importedObjectives are those of the services that we import, where their policies promise any.

@@ -83,7 +83,7 @@ func TestStatusAndExplainShowADegradedTargetAndTheTableStays(t *testing.T) {
 		}
 	}
 	steps := west(t, explained).Steps
-	if s := steps[len(steps)-3]; s.Outcome != "degraded" || s.Value != hung(950).String() {
+	if s := steps[len(steps)-3]; s.Outcome != "degraded" || s.Value != hung(950).Describe("us-west") {
 		t.Errorf("the step of the calls is %+v", s)
 	}
 	r.now += ReportMaxAge + time.Second

@@ -21,7 +21,7 @@ const storeStaleAfter = 10 * time.Second
 func (v Diagnoser) portState(d *routing.Decision, calls *explain.Diagnosis) *diagnosis.State {
 	port, report := d.Port, v.Diagnoses
 	s := &diagnosis.State{
-		Decision: d, Drills: report.Drills, Late: v.late(port), InvalidRoute: invalidRoute(v.HTTPRouting.Rules[port]),
+		Decision: d, Drills: report.Drills, Late: v.late(port), Burn: v.burn(port.Service), InvalidRoute: invalidRoute(v.HTTPRouting.Rules[port]),
 		PolicyMistake: report.Policies.Mistake(d), Unexported: report.Unexported[port], Stale: v.staleness(),
 	}
 	_, s.Called = report.Ports[port]
@@ -50,6 +50,14 @@ func (v Diagnoser) late(port federation.ServicePort) *explain.Late {
 	}
 	o := v.Decisions[port].Objectives
 	return &explain.Late{Share: got.LateShare(), LimitMS: explain.Millis(o.LatencyP99), Counted: o.Responses}
+}
+
+// burn is nil unless this cluster's callers use up a service's error budget too fast.
+func (v Diagnoser) burn(service federation.ServiceName) *explain.Burn {
+	if b := v.Burns[service]; b.Fast() {
+		return &explain.Burn{Last5m: b.Short, Last1h: b.Long}
+	}
+	return nil
 }
 
 // invalidRoute names the first rule that answers some requests with status 500, and says why.

@@ -53,7 +53,7 @@ func (s *State) presence(r *round) federation.Presence {
 
 	return federation.Presence{
 		Authors: s.agreement.authors, Locations: s.agreement.locations, Rates: p.rates.update(r, s.diagnoses.report),
-		Applied: p.applied, Calls: p.calls, Drills: readings, Refusals: refusals, Obstacles: faultObstacles(r), Faults: faultStatuses(r),
+		Applied: p.applied, Calls: s.budgets.withBurning(p.calls), Drills: readings, Refusals: refusals, Obstacles: faultObstacles(r), Faults: faultStatuses(r),
 		Unaccepted: r.Local.Unaccepted[:min(len(r.Local.Unaccepted), federation.MaxUnaccepted)],
 	}
 }

@@ -172,6 +172,18 @@ func TestABudgetThatBurnsIsToldToTheCoordinator(t *testing.T) {
 	}
 }
 
+func TestABurnIsReportedWithoutARolloutOrADrill(t *testing.T) {
+	r := ready()
+	r.budgets.burns, r.budgets.burning = map[federation.ServiceName]routing.Burn{checkout: {Short: 88, Long: 20, Known: true}}, []federation.ServiceName{checkout}
+	out := r.step()
+	if want := []federation.ServiceCalls{{Service: checkout, Burning: true}}; !cmp.Equal(out.Presence.Calls, want) {
+		t.Errorf("the presence has %+v", out.Presence.Calls)
+	}
+	if got := out.View.Diagnoser().burn(checkout); got == nil || got.Last5m != 88 || got.Last1h != 20 {
+		t.Errorf("the status has %v", got)
+	}
+}
+
 // One large rollout must not leave the others without a gate.
 func TestRolloutsShareThePlacesOfWhatIsMeasured(t *testing.T) {
 	names := func(prefix string, n int) (out []federation.ServiceName) {

@@ -59,7 +59,7 @@ func (v *View) AddAnswers(services []explain.Service) {
 		s := &services[i]
 		name, _ := federation.ParseServiceName(s.Service) // it was written from one
 		port := federation.ServicePort{Service: name, Port: s.Port, Protocol: s.Protocol}
-		s.Late = v.Diagnoser().late(port)
+		s.Late, s.Burn = v.Diagnoser().late(port), v.Diagnoser().burn(name)
 		if d, known := v.Diagnoser().Diagnosis(port); known {
 			s.Diagnosis = &d
 		} else if s.AccessDenied { // it is not imported, so the view has no decision for it

@@ -47,6 +47,19 @@ func callsResult(s *explain.Service) Result {
 	return result
 }
 
+// checkErrorBudgets has a result for each service whose budget burns. It is advisory, because a burn outlasts its fault by minutes.
+func checkErrorBudgets(j judge) (out []Result) {
+	var last string
+	for i := range j.Status.Value.Services {
+		if s := &j.Status.Value.Services[i]; s.Burn != nil && s.Service != last && !j.leaderless && j.concerns(s.Service) {
+			last = s.Service // its ports share the budget
+			out = append(out, advisory(errorBudget.warn("the error budget of %s burns %s", s.Service, s.Burn).
+				fix("`causewayctl explain %s` says whether calls still fail or are late. Rollouts and drills wait until the burn slows.", s.Service)))
+		}
+	}
+	return bounded(errorBudget, out)
+}
+
 func checkResidencyGaps(j judge) (out []Result) {
 	for _, gap := range j.Status.Value.ResidencyGaps {
 		if j.concerns(gap.Caller) {

@@ -59,3 +59,14 @@ func TestLostWritesAndUnknownCallersAreNamedWithTheirCause(t *testing.T) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
 	}
 }
+
+func TestABurningErrorBudgetIsOneAdvisoryForAService(t *testing.T) {
+	f := healthy(2)
+	services := &f.Status.Value.Services
+	(*services)[0].Burn = &explain.Burn{Last5m: 88, Last1h: 20}
+	*services = slices.Insert(*services, 1, (*services)[0])
+	report := Judge(f)
+	if got := findings(t, report); len(got) != 1 || !matches(got[0], "warning error-budget: the error budget of shop/checkout burns 88 times as fast") || !report.Results(Warning)[0].Advisory {
+		t.Errorf("got %q", got)
+	}
+}

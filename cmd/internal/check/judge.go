@@ -49,6 +49,7 @@ const (
 	linkDegraded      id = "link-degraded"
 	degraded          id = "degraded"
 	calls             id = "calls"
+	errorBudget       id = "error-budget"
 	residencyGap      id = "residency-gap"
 	callerIdentity    id = "caller-identity"
 	runningDrill      id = "drill"
@@ -110,7 +111,7 @@ func Judge(f *Facts) Report {
 	r.add("Bound Services", checkBindings(j))
 	r.add("Exports", checkSharedPods(j))
 	r.add("Annotations", checkAnnotations(j))
-	r.add("Traffic", slices.Concat(checkDrills(j), checkCallerIdentity(j), checkCalls(j), checkDegradedTargets(j), checkFailedDestinations(j), checkHolds(j), checkHTTPRules(j), checkResidencyGaps(j)))
+	r.add("Traffic", slices.Concat(checkDrills(j), checkCallerIdentity(j), checkCalls(j), checkDegradedTargets(j), checkErrorBudgets(j), checkFailedDestinations(j), checkHolds(j), checkHTTPRules(j), checkResidencyGaps(j)))
 	r.add("Active clusters", append(checkFences(j), checkDirectConnections(j)...))
 	r.Notes = []string{
 		"Links from other clusters are as those clusters report them. Their versions, certificates and DNS are not visible here: run the check in each.",

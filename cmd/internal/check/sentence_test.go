@@ -24,7 +24,7 @@ var quietWarnings = map[string][]id{
 	"it is about a later failure": {
 		certManager, operators, versions, store, gossip, agreement, locations, regionLoss, reference, declaredMembers, identity, ownRoot, expiry, localClock, clockSkew, dnsShutdown, fenceSafe,
 	},
-	"the operator's sentence names it once calls feel it": {calls, linkSlow, linkLoss, runningDrill},
+	"the operator's sentence names it once calls feel it": {calls, errorBudget, linkSlow, linkLoss, runningDrill},
 	"it may be about any other service or route":          {otherMCS, httpRule, binding, directConnections, annotations, secondExport},
 	"it lasts wherever users serve the names themselves":  {dns, serviceName},
 	"it is a guess, or advice":                            {residencyGap, servicePeers, serviceProtocol},

@@ -33,6 +33,7 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	status, generation := &policy.Status, policy.Generation
 	status.ObservedGeneration = generation
 	tellBypasses(view, policy)
+	warnBurning(view, policy)
 	if result, is := c.superseded(ctx, view, policy); is {
 		return result, nil
 	}

@@ -297,6 +297,7 @@ type (
 	endedExport   struct{ cluster, to federation.ClusterName }
 	shedding      struct{ share float64 }
 	lateResponses struct{ late explain.Late }
+	burningBudget struct{ burn explain.Burn }
 	advisedMove   struct{}
 	pendingReturn struct{ to federation.ClusterName }
 	lostOperator  struct{ cluster federation.ClusterName }

@@ -139,6 +139,10 @@ func (f lateResponses) clauses() (text, figures string) {
 	return "Responses are later than the policy's objective", f.late.String()
 }
 
+func (f burningBudget) clauses() (text, figures string) {
+	return "The error budget burns", f.burn.String()
+}
+
 func (advisedMove) clauses() (text, figures string) {
 	return "Calls would move, but the policy has `mode: Advise`", ""
 }

@@ -22,6 +22,7 @@ type State struct {
 	FailedAgo map[federation.ClusterName]time.Duration
 	Drills    []explain.RunningDrill
 	Late      *explain.Late
+	Burn      *explain.Burn
 	// InvalidRoute says why a rule answers with status 500, and LeaseFault why the active cluster has no lease.
 	InvalidRoute, LeaseFault string
 	// PolicyMistake names a policy and what is wrong with it, and IgnoredExport the rule that forbids an export.
@@ -185,6 +186,9 @@ func (s *State) moves() (out []state) {
 	}
 	if d.Waiting && !s.ForOwner {
 		out = append(out, state{detail: explain.DetailMovePending, fact: pendingReturn{s.winner()}, next: Step{kind: awaitReturn}})
+	}
+	if s.Burn != nil { // last, because it outlasts the fault by minutes
+		out = append(out, state{detail: explain.DetailBudgetBurns, fact: burningBudget{*s.Burn}, next: Step{kind: awaitBudget}})
 	}
 	return out
 }

@@ -136,6 +136,7 @@ var states = []struct {
 	{"Advised", func(s *diagnosis.State, _ *routing.Candidate) { s.Decision.Advised = true }, explain.CauseNone, "Calls would move"},
 	{"Waiting", func(s *diagnosis.State, _ *routing.Candidate) { s.Decision.Waiting = true }, explain.CauseNone, "A cluster has recovered"},
 	{"Late", func(s *diagnosis.State, _ *routing.Candidate) { s.Late = &explain.Late{Share: 0.5} }, explain.CauseNone, "Responses are later"},
+	{"Burn", func(s *diagnosis.State, _ *routing.Candidate) { s.Burn = &explain.Burn{Last5m: 88, Last1h: 20} }, explain.CauseNone, "The error budget burns: 88 times as fast"},
 	{"HTTPRules", func(s *diagnosis.State, _ *routing.Candidate) { s.InvalidRoute = "r: why" }, explain.CauseRule, "Requests get status 500 by r: why."},
 	{"Active", func(s *diagnosis.State, _ *routing.Candidate) { s.LeaseFault = "us-east is down" }, explain.CauseNone, "Only the active cluster may serve, and us-east is down."},
 	{"Rule", func(s *diagnosis.State, _ *routing.Candidate) { s.PolicyMistake = "policy has a typo" }, explain.CauseNone, "The policy has a typo."},

@@ -81,6 +81,7 @@ const (
 	addCapacity     stepKind = "Add pods, or raise the policy's priority."
 	moveByHand      stepKind = "Drain the cluster, or set `mode: Automatic` in the RoutingPolicy."
 	awaitReturn     stepKind = "Its calls return by themselves."
+	awaitBudget     stepKind = "Find out why calls have lately failed or been late. Rollouts and drills wait until the burn slows."
 	checkOldPort    stepKind = "Gateways do not see new connections to port {name}: check that no caller still uses it."
 	restorePort     stepKind = "Change the callers' port, or give the Service port {name} again."
 )
