@@ -156,10 +156,7 @@ func runDrain(ctx context.Context, f *flags, o drainOptions) error {
 		}
 		err = f.print(answer, func(w io.Writer) { text(w, answer) })
 	}
-	if err == nil && o.except != "" && !strings.Contains(strings.Join(answer.Drains, ""), " except ") {
-		return errors.New("nothing was drained: this cluster's operator would ignore --except: run `causewayctl upgrade` first")
-	}
-	if err != nil && (o.preview || !o.force || o.except != "") { // only the preview shows that the operator knows exceptions
+	if err != nil && (o.preview || !o.force) {
 		return err
 	}
 	if err != nil { // in the middle of an incident, say

@@ -36,7 +36,7 @@ func checkDNS(j judge) []Result {
 			out = append(out, dns.warn("%s: %s", f.Name, f.Message).fix("Forward %s by hand, and resolve a name from a pod to test it: docs/reference/dns.md", clusterdns.Zone))
 		default:
 			remedy := cmp.Or(f.Remedy, "see docs/reference/dns.md")
-			out = append(out, dns.fail("%s: %s", f.Name, strings.TrimSuffix(f.Message, ": "+f.Remedy)).fix("%s%s.", strings.ToUpper(remedy[:1]), remedy[1:]))
+			out = append(out, dns.fail("%s: %s", f.Name, cmp.Or(f.Problem, f.Message)).fix("%s%s.", strings.ToUpper(remedy[:1]), remedy[1:]))
 		}
 	}
 	return append(out, checkDNSQuery(j, !slices.ContainsFunc(j.DNS.Value, func(f clusterdns.Finding) bool { return !f.OK }))...)
@@ -74,5 +74,5 @@ func checkDNSShutdown(j judge) []Result {
 	if f.Remedy == "" || !slices.ContainsFunc(pods, func(p Pod) bool { return p.Node != pods[0].Node }) {
 		return nil
 	}
-	return []Result{dnsShutdown.warn("%s", strings.TrimSuffix(f.Message, ": "+f.Remedy)).fix("To prevent that, %s: docs/reference/nodes.md#node-drains", f.Remedy)}
+	return []Result{dnsShutdown.warn("%s", f.Problem).fix("To prevent that, %s: docs/reference/nodes.md#node-drains", f.Remedy)}
 }

@@ -9,7 +9,7 @@ import (
 
 func TestAHastyClusterDNSIsNamedWhereNodesCanBeDrained(t *testing.T) {
 	f := healthy(1)
-	f.DNSShutdown = clusterdns.Finding{Message: "CoreDNS exits too soon: set lameduck", Remedy: "set lameduck"}
+	f.DNSShutdown = clusterdns.Finding{Message: "CoreDNS exits too soon: set lameduck", Problem: "CoreDNS exits too soon", Remedy: "set lameduck"}
 	for _, node := range []string{"a", "b"} {
 		f.Operators.Value[0].Node, f.Gateways.Value[0].Node = "a", node
 		got := strings.Join(findings(t, Judge(f)), "\n")

@@ -1,10 +1,8 @@
 package check
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 
@@ -23,8 +21,7 @@ func checkFences(j judge) []Result {
 	}
 	for _, f := range j.Status.Value.Fences {
 		if j.Service == nil || f.Service == j.Service.Name.String() {
-			f.Fault = cmp.Or(f.Fault, whyUnavailable(j, f))
-			serving, risks = append(serving, fenceServes(f)), append(risks, fenceRisks(f)...)
+			serving, risks = append(serving, fenceServes(f, whyUnavailable(j, f))), append(risks, fenceRisks(f)...)
 		}
 	}
 	if j.Policies.Err != nil && len(serving) > 0 {
@@ -38,7 +35,7 @@ func whyUnavailable(j judge, f explain.Fence) string {
 	for i := range j.Policies.Value {
 		p := &j.Policies.Value[i]
 		if active := p.Status.Active; f.Lapsing != "" && active != nil && active.Phase == api.ActiveUnavailable && targets(p, f.Service) {
-			return strings.TrimPrefix(active.Message, "calls fail: ")
+			return active.Message
 		}
 	}
 	return ""
@@ -49,13 +46,17 @@ func targets(p *api.RoutingPolicy, service string) bool {
 	return slices.ContainsFunc(p.Spec.TargetRefs, func(ref api.LocalPolicyTargetReference) bool { return p.Namespace+"/"+ref.Name == service })
 }
 
-func fenceServes(f explain.Fence) Result {
+// fenceServes judges a fence. unavailable is the result of whyUnavailable.
+func fenceServes(f explain.Fence, unavailable string) Result {
 	promote := fmt.Sprintf("run `causewayctl promote %s --to CLUSTER` with the cluster that has the data", f.Service)
+	repair := fmt.Sprintf("Repair that. If %s is lost and the policy store works, %s.", f.Active, promote)
 	switch {
 	case f.NeedsPromotion:
 		return activeCluster.fail("no cluster serves %s: %s", f.Service, f.Fault).fix("To open it, %s.", promote)
 	case f.Fault != "":
-		return activeCluster.fail("calls to %s fail: %s", f.Service, f.Fault).fix("Repair that. If %s is lost and the policy store works, %s.", f.Active, promote)
+		return activeCluster.fail("calls to %s fail: %s", f.Service, f.Fault).fix("%s", repair)
+	case unavailable != "":
+		return activeCluster.fail("%s: %s", f.Service, unavailable).fix("%s", repair)
 	case f.Lapsing != "":
 		return activeCluster.warn("%s: %s", f.Service, f.Lapsing).fix("Run this check in %s. If that cluster is lost, %s.", f.Active, promote)
 	case f.Closing != "":

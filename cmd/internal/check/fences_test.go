@@ -33,7 +33,7 @@ func TestAFenceAtRiskWarnsAndOneThatDoesNotServeFails(t *testing.T) {
 		"lapsed": {func(f *Facts, x *explain.Fence) {
 			x.Lapsing, f.Policies.Value = "b is away", refused("checkout", api.ConditionFenceSafe, api.ReasonStoreAtRisk)
 			f.Policies.Value[0].Status.Active = &api.ActiveStatus{Phase: api.ActiveUnavailable, Message: "calls fail: b has lost its lease"}
-		}, []string{"failed active-cluster: calls to shop/checkout fail: b has lost its lease"}},
+		}, []string{"failed active-cluster: shop/checkout: calls fail: b has lost its lease"}},
 		"FenceSafe=False": {func(f *Facts, _ *explain.Fence) {
 			f.Policies.Value = refused("checkout", api.ConditionFenceSafe, api.ReasonStoreAtRisk)
 		}, nil},

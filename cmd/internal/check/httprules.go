@@ -10,11 +10,11 @@ func checkHTTPRules(j judge) []Result {
 	for _, rule := range j.Status.Value.FailingHTTPRules {
 		if j.Service == nil || rule.Service == j.Service.Name.String() {
 			out = append(out, httpRule.fail("requests to %s get status 500 by %s: %s", rule.Service, rule.Name, rule.Why).
-				fix("Mend the route or its backend. `causewayctl explain %s` lists the rules.", rule.Service))
+				fix("Fix the route or its backend. `causewayctl explain %s` lists the rules.", rule.Service))
 		}
 	}
 	for _, warning := range j.Status.Value.HTTPRouteWarnings {
-		out = append(out, httpRule.warn("%s", warning).fix("Mend the cause. Requests for a port without routes go to its own import."))
+		out = append(out, httpRule.warn("%s", warning).fix("Fix the cause. Requests for a port without routes go to its own import."))
 	}
 	return bounded(httpRule, out)
 }

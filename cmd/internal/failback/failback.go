@@ -171,7 +171,7 @@ func (r Request) raise(ctx context.Context, kube client.Client, policy *api.Rout
 		case status.Release >= number: // the waiver must not outlast this release
 			return true, edit(ctx, kube, &now, now.Spec.Failback.Release, false)
 		case status.Refused >= number && refusal != nil:
-			return false, errors.New(strings.Replace(refusal.Message, " with a higher number, or with skipChecks", ", or add --skip-checks", 1))
+			return false, errors.New(refusal.Message)
 		}
 		return false, edit(ctx, kube, &now, max(number, now.Spec.Failback.Release), r.SkipChecks)
 	})

@@ -179,7 +179,7 @@ func acceptance(policy *api.RoutingPolicy) *metav1.Condition {
 // refusal says why the newest spec is not accepted; "" if it is, or if the operator has not seen it.
 func refusal(policy *api.RoutingPolicy) string {
 	if c := acceptance(policy); c != nil && c.Status == metav1.ConditionFalse && c.Reason != api.ReasonConflict {
-		return strings.TrimSuffix(c.Message, api.NotPromotedRemedy)
+		return c.Message
 	}
 	return ""
 }

@@ -21,8 +21,8 @@ type Finding struct {
 	OK bool
 	// Message says what was seen and, unless OK, what to do.
 	Message string
-	// Remedy is the end of Message that says what to do, if there is one remedy.
-	Remedy string
+	// Problem and Remedy are the two parts of Message, if there is one remedy.
+	Problem, Remedy string
 	// Err is why the answer is not known: the configuration could not be read, or is not understood.
 	Err error
 }
@@ -40,7 +40,7 @@ func unknown(name string, err error) Finding {
 }
 
 func (f Finding) remedy(format string, args ...any) Finding {
-	f.Remedy = fmt.Sprintf(format, args...)
+	f.Problem, f.Remedy = f.Message, fmt.Sprintf(format, args...)
 	f.Message += ": " + f.Remedy
 	return f
 }

@@ -67,7 +67,7 @@ func (c *Controller) release(view *reconcile.View, policy *api.RoutingPolicy, wa
 		again.RequeueAfter = publish.LookAgain
 	case federation.MoveRefuse:
 		status.Failback.Refused = spec.Release
-		message := fmt.Sprintf("release %d is refused, because %s: repair that, and release again with a higher number, or with skipChecks", spec.Release, d.Why)
+		message := fmt.Sprintf("release %d is refused, because %s: repair that, or skip the checks with --skip-checks or spec.failback.skipChecks. Then run `causewayctl failback` again, or raise spec.failback.release", spec.Release, d.Why)
 		condition.False(&status.Conditions, api.ConditionReleased, api.ReasonDestinationFails, message, policy.Generation)
 	case federation.MoveProceed, federation.MoveWarn:
 		want.Release = raised.Release
