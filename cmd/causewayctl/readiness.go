@@ -16,9 +16,9 @@ func surgeText(w io.Writer, i explain.Impact) {
 	for _, t := range i.Targets {
 		switch {
 		case t.WithUsers != nil:
-			say(w, "  if the lost users come along, %s would be at %s; it needs %d pods and has %d", t.Cluster, usedText(t.WithUsers), t.PodsNeeded, t.Pods)
+			say(w, "  with the lost clusters' users, %s would be at %s; it needs %d pods and has %d", t.Cluster, usedText(t.WithUsers), t.PodsNeeded, t.Pods)
 		case t.PerPod > 0:
-			say(w, "  if the lost users come along, each pod in %s would get %.1f times today's busiest pod's calls; to match that pod it needs %d pods and has %d",
+			say(w, "  with the lost clusters' users, each pod in %s would get %.1f times today's busiest pod's calls; to match that pod it needs %d pods and has %d",
 				t.Cluster, t.PerPod, t.PodsNeeded, t.Pods)
 		}
 	}
@@ -34,7 +34,7 @@ func headroomText(services []explain.Impact) string {
 	if over+withUsers+unknown == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" Over capacity: %d, or %d if the lost users come along. Capacity unknown: %d.", over, over+withUsers, unknown)
+	return fmt.Sprintf(" Over capacity: %d, or %d with the lost clusters' users. Capacity unknown: %d.", over, over+withUsers, unknown)
 }
 
 // lacksHeadroom says whether some port that has callers is not known to fit once the lost users come along.
@@ -47,7 +47,7 @@ func readinessText(w io.Writer, answer []explain.Simulation) {
 	var all []explain.Impact
 	var rows []string
 	broken, unproven := 0, 0
-	words := map[explain.Headroom]string{explain.HeadroomEnough: "yes", explain.HeadroomOver: "NO", explain.HeadroomOverWithUsers: "NOT for the lost users", explain.HeadroomUnknown: "unknown"}
+	words := map[explain.Headroom]string{explain.HeadroomEnough: "yes", explain.HeadroomOver: "NO", explain.HeadroomOverWithUsers: "NOT with the lost clusters' users", explain.HeadroomUnknown: "unknown"}
 	for _, s := range answer {
 		for _, i := range s.Services {
 			if all = append(all, i); len(i.Broken) > 0 {
@@ -57,16 +57,16 @@ func readinessText(w io.Writer, answer []explain.Simulation) {
 				unproven++
 			}
 			rows = append(rows, fmt.Sprintf("%s:%s\t%s\t%s\t%s\t%s", i.Service, portText(i.Port, i.Protocol), strings.Join(s.Lost, " and "),
-				cmp.Or(strings.Join(i.Standbys, ", "), "NONE"), orNone(words[i.Headroom]), proofText(i.Proof)))
+				cmp.Or(i.StandbyText(), "NONE"), orNone(words[i.Headroom]), proofText(i.Proof)))
 		}
 	}
 	if !slices.ContainsFunc(all, func(i explain.Impact) bool { return i.Headroom != "" || len(i.Broken) > 0 }) {
 		return
 	}
 	slices.Sort(rows)
-	say(w, "\nSERVICE\tWITHOUT\tSTANDBY\tHAS ROOM\tLAST DRILL\n%s", strings.Join(rows, "\n"))
+	say(w, "\nSERVICE\tWITHOUT\tSTANDBY\tENOUGH CAPACITY\tLAST DRILL\n%s", strings.Join(rows, "\n"))
 	podsText(w, all)
-	say(w, "\nOf %d failovers, %d would break, and no drill has proved %d.%s", len(all), broken, unproven, headroomText(all))
+	say(w, "\nOf %d failovers, %d would break, and %d have not been confirmed by a drill.%s", len(all), broken, unproven, headroomText(all))
 }
 
 func proofText(p *explain.Proof) string {

@@ -111,7 +111,7 @@ func simulateText(w io.Writer, answer []explain.Simulation) {
 			breaksThroughText(w, one.Service, s.Calls)
 		}
 		callEffectsText(w, s.Calls)
-		say(w, "\n%s%s", verdictText(s), headroomText(s.Services))
+		say(w, "\n%s", strings.TrimSpace(s.Headline+"\n"+verdictText(s)+headroomText(s.Services)))
 	}
 }
 
@@ -156,6 +156,9 @@ func impactText(w io.Writer, i explain.Impact) {
 	}
 	for _, broken := range i.Broken {
 		say(w, "  BROKEN %s", broken)
+	}
+	if i.Outcome != "" { // an operator of an earlier release tells none
+		say(w, "  Outcome: %s", strings.TrimSpace(i.Outcome.Label()+". "+i.Why+" "+i.Next))
 	}
 }
 

@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -25,11 +26,13 @@ const (
 	staleAfter = 10 * time.Second
 )
 
+var errBusy = errors.New("another plan or simulation is in progress: try again in a few seconds")
+
 // exclusive runs next unless another plan or simulation is in progress (invariant 3).
 func (s *Server) exclusive(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !s.planning.TryLock() {
-			http.Error(w, "another plan or simulation is in progress: try again in a few seconds", http.StatusTooManyRequests)
+			http.Error(w, errBusy.Error(), http.StatusTooManyRequests)
 			return
 		}
 		defer s.planning.Unlock()
@@ -134,26 +137,51 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
 	}
-	scenarios, calls, err := request.Questions(fleet.Inputs.Members, fleet.Inputs.Exports)
+	response, err := s.predict(r.Context(), fleet, request)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
+	}
+	writeJSON(w, response)
+}
+
+// SimulateRegion is what POST /v1/simulate answers for the loss of one region.
+func (s *Server) SimulateRegion(ctx context.Context, region federation.Region) (explain.Simulation, error) {
+	if !s.planning.TryLock() {
+		return explain.Simulation{}, errBusy
+	}
+	defer s.planning.Unlock()
+	fleet, err := s.deps.Engine.Fleet()
+	if err != nil {
+		return explain.Simulation{}, err
+	}
+	all, err := s.predict(ctx, fleet, explain.SimulateRequest{Lose: []string{routing.Loss{Region: region}.String()}})
+	if err != nil {
+		return explain.Simulation{}, err
+	}
+	return all[0], nil
+}
+
+// predict fails for a request that names nothing known, and when ctx ends.
+func (s *Server) predict(ctx context.Context, fleet routing.Fleet, request explain.SimulateRequest) ([]explain.Simulation, error) {
+	scenarios, calls, err := request.Questions(fleet.Inputs.Members, fleet.Inputs.Exports)
+	if err != nil {
+		return nil, err
 	}
 	for _, l := range slices.Concat(scenarios...) {
 		if l.Zone == "" {
 			continue
 		}
 		if err := fleet.Inputs.CheckZone(l.Zone, l.Cluster); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
-			return
+			return nil, err
 		}
 	}
-	response, routes := []explain.Simulation{}, s.deps.Engine.View().HTTPRouting.Routes()
-	failed := s.deps.Engine.View().FailedDestinations()
-	pairs := callgraph.NewPredictor(s.deps.Engine.View().Diagnoser().CallGraph(), fleet)
+	view := s.deps.Engine.View()
+	response, routes, failed := []explain.Simulation{}, view.HTTPRouting.Routes(), view.FailedDestinations()
+	pairs := callgraph.NewPredictor(view.Diagnoser().CallGraph(), fleet)
 	for _, lost := range scenarios {
-		if r.Context().Err() != nil {
-			return // the client has disconnected
+		if err := ctx.Err(); err != nil {
+			return nil, err
 		}
 		predicted := routing.Simulate(fleet, lost, calls)
 		predicted.Services = slices.DeleteFunc(predicted.Services, func(i routing.Impact) bool { return request.Except.Has(i.Port.Service) })
@@ -161,18 +189,30 @@ func (s *Server) simulate(w http.ResponseWriter, r *http.Request) {
 		simulation.Calls = pairs.OfLoss(predicted)
 		var proofs map[federation.ServicePort]*explain.Proof
 		if len(lost) == 1 {
-			proofs = s.deps.Engine.View().Proofs(lost[0].Region)
+			proofs = view.Proofs(lost[0].Region)
 		}
 		for i := range simulation.Services {
 			impact := &simulation.Services[i]
 			port := portOf(impact.Service, impact.Port, impact.Protocol)
 			impact.HTTPRoutes, impact.Proof = routes[port], proofs[port]
 			addFailed(impact, port, failed)
-			simulation.Broken = simulation.Broken || len(impact.Broken) > 0
 		}
+		simulation.Conclude(lossName(lost), fleet.Inputs.Members)
 		response = append(response, simulation)
 	}
-	writeJSON(w, response)
+	return response, nil
+}
+
+// lossName is the subject of a headline, such as "us-east" or "shop/cart in cluster east-1".
+func lossName(lost []routing.Loss) string {
+	if len(lost) > 1 {
+		return "all of that"
+	}
+	l := lost[0]
+	if l.Region != "" && l.Service == (federation.ServiceName{}) {
+		return string(l.Region)
+	}
+	return federation.Drain{Region: l.Region, Cluster: l.Cluster, Zone: l.Zone, Service: l.Service}.Place()
 }
 
 // addFailed breaks an impact whose calls would move to a cluster that is known to fail.

@@ -43,6 +43,11 @@ type Simulation struct {
 	Services []Impact `json:"services"`
 	// Calls has no part in Broken.
 	Calls *CallEffects `json:"calls,omitempty"`
+	// Headline tells the worst outcome in a sentence. Tone is ToneBad exactly if Broken is set.
+	Headline string `json:"headline,omitempty"`
+	Tone     Tone   `json:"tone,omitempty"`
+	// Takeovers are the regions that would get the traffic, the largest share first.
+	Takeovers []Takeover `json:"takeovers,omitempty"`
 }
 
 // Impact is what it does to one service port.
@@ -71,6 +76,14 @@ type Impact struct {
 	Held []federation.ClusterName `json:"held,omitempty"`
 	// DarkAlready are the callers that have no eligible endpoints even before the loss. They are not among Callers.
 	DarkAlready []federation.ClusterName `json:"darkAlready,omitempty"`
+	// Drained, FailingCheck and Promotable are as in routing.Impact.
+	Drained      []federation.ClusterName `json:"drained,omitempty"`
+	FailingCheck []federation.ClusterName `json:"failingCheck,omitempty"`
+	Promotable   []federation.ClusterName `json:"promotable,omitempty"`
+	// Outcome follows from the fields above. Why is its reason and Next the step to take, both in whole sentences.
+	Outcome LossOutcome `json:"outcome,omitempty"`
+	Why     string      `json:"why,omitempty"`
+	Next    string      `json:"next,omitempty"`
 }
 
 // ImpactCaller is where one cluster's new connections go, in parts of 1 by cluster.
@@ -170,6 +183,7 @@ func impact(i routing.Impact) Impact {
 	out := Impact{
 		Service: i.Port.Service.String(), Port: i.Port.Port, Protocol: i.Port.Protocol, Unserved: i.Unserved, Broken: each(i.Broken, func(s string) string { return s }),
 		Callers: each(i.Callers, impactCaller), Targets: each(i.Targets, impactTarget), Held: i.Held, DarkAlready: i.DarkAlready,
+		Drained: i.Drained, FailingCheck: i.FailingCheck, Promotable: i.Promotable,
 	}
 	out.Standbys, out.Headroom = standbys(i)
 	for _, c := range i.Unjudged {

@@ -123,6 +123,10 @@ type Impact struct {
 	Unjudged []federation.ClusterName
 	// Held are the clusters that wait for a manual failback.
 	Held []federation.ClusterName `json:",omitempty"`
+	// Drained are the drained clusters that would get calls, and FailingCheck those whose pods all fail the health check.
+	Drained, FailingCheck []federation.ClusterName `json:",omitempty"`
+	// Promotable are the clusters that could serve after a promotion, where the active one no longer does.
+	Promotable []federation.ClusterName `json:",omitempty"`
 	// DarkAlready are the clusters that are left, and have nobody to serve them even before the loss. They are not among Callers.
 	DarkAlready []federation.ClusterName `json:",omitempty"`
 }
@@ -363,14 +367,29 @@ func (s *simulation) reroute(c caller) {
 			continue
 		}
 		for _, c := range then.Candidates {
-			if i := s.impacts[port]; c.Held && !slices.Contains(i.Held, c.Cluster) {
-				i.Held = append(i.Held, c.Cluster)
-			}
+			s.noteStandby(s.impacts[port], &c, r.Dark)
 			if c.Reason == ReasonForbidden && !s.gone[port.Service][c.Cluster] {
 				r.Forbidden = append(r.Forbidden, table.Forbidden{Port: port, Cluster: c.Cluster, Policy: c.ForbiddenBy, Rule: c.Forbidden})
 			}
 		}
 		s.impacts[port].Callers = append(s.impacts[port].Callers, r)
+	}
+}
+
+// noteStandby records what stands between a remaining cluster and a caller, which may be left unserved.
+func (s *simulation) noteStandby(i *Impact, c *Candidate, unserved bool) {
+	note := func(list *[]federation.ClusterName, applies bool) {
+		if applies && !slices.Contains(*list, c.Cluster) {
+			*list = append(*list, c.Cluster)
+		}
+	}
+	note(&i.Held, c.Held)
+	note(&i.Drained, c.Share > 0 && c.Drain != federation.PolicyID{})
+	note(&i.FailingCheck, c.In && c.Rank()&RankFailing != 0)
+	if unserved && i.Active != "" && c.Reason == ReasonNotActive {
+		record, known := s.left[c.Cluster][i.Port]
+		note(&i.FailingCheck, record.Failing.PerMille == whole)
+		note(&i.Promotable, known && RankPods(c.Cluster, record.HealthRecord, nil).Works() && !c.Verdict.Kind.Dead())
 	}
 }
 
