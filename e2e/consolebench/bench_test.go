@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/browser"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 	"github.com/causeway-mesh/causeway/federation/adminapi/console"
 )
@@ -34,7 +35,11 @@ const (
 
 // start serves the console of a new fleet, and returns its URL.
 func start(t *testing.T) (*fleet, string) {
-	f := newFleet(*regions, *clusters, *services)
+	f := newFleet(regionNames[:*regions], *clusters, *services, "api")
+	return f, serveFleet(t, f)
+}
+
+func serveFleet(t *testing.T, f *fleet) (url string) {
 	name := func() string { return "prod" }
 	api := adminapi.NewServer(adminapi.Deps{Engine: f, Replica: "causeway-operator-0", Federation: name})
 	c := console.New(console.Deps{View: f.View, API: api, Replica: "causeway-operator-0", Federation: name})
@@ -45,7 +50,7 @@ func start(t *testing.T) (*fleet, string) {
 	}
 	server := httptest.NewServer(c.Handler())
 	t.Cleanup(server.Close)
-	return f, server.URL + "/"
+	return server.URL + "/"
 }
 
 // run does rounds at the engine's pace.
@@ -120,6 +125,47 @@ func TestBenchOverview(t *testing.T) {
 		page.Shows(t, view.selector, view.shows)
 		fmt.Printf("%s_loaded_ms %.0f ms\n", view.name, browser.Eval[float64](t, page, "performance.now()"))
 		page.Screenshot(t, filepath.Join(*out, "console-"+view.name+".png"))
+	}
+	if logged := page.Logged(); len(logged) > 0 {
+		t.Errorf("the page has logged %q", logged)
+	}
+}
+
+// TestBenchPhone opens every view at the width of a phone, with 12 regions, 200 services and long names.
+func TestBenchPhone(t *testing.T) {
+	var names []federation.Region
+	for _, name := range regionNames[:12] {
+		names = append(names, name+"-production-restricted-workloads")
+	}
+	const stem = "customer-notification-preferences-and-delivery-gateway"
+	f := newFleet(names, 24, 200, stem)
+	url, page := serveFleet(t, f), browser.New(t)
+	page.Prefer(t, "light")
+	page.Resize(t, browser.PhoneWidth, browser.Height)
+	page.Load(t, url)
+	page.Shows(t, ".map", string(names[11]))
+	f.set(names[1], names[2])
+	for _, view := range []struct{ name, link, selector, shows string }{
+		{"overview", "", "[data-topic=Traffic]", "moved to"},
+		{"regions", "regions", ".clusters", "Down"},
+		{"region", "regions/" + string(names[1]), ".clusters", "Down"},
+		{"latency", "latency", ".origin", "Down"},
+		{"services", "services", ".rows", "Moved"},
+		{"service", "services/payments/" + stem + "-001", ".targets", "Serving"},
+		{"timeline", "timeline", ".events", "Traffic moved"},
+		{"drills", "drills", "main", "No drill has run yet"},
+		{"whatif", "whatif/" + string(names[2]), ".readiness", "Fails over"},
+		{"map", "map", ".graph", "payments"},
+		{"map-namespace", "map?namespace=shop", ".graph", "customer"},
+	} {
+		page.Load(t, url+"#/"+view.link)
+		page.Shows(t, view.selector, view.shows)
+		if texts := page.CutOff(t); len(texts) > 0 {
+			t.Errorf("%s cuts off %q", view.name, texts)
+		}
+		// The longest lists are too tall for one picture.
+		browser.Eval[bool](t, page, `Boolean(document.body.style.cssText = 'max-height: 2400px; display: block; overflow: hidden; contain: paint')`)
+		page.Screenshot(t, filepath.Join(*out, "phone-"+view.name+".png"))
 	}
 	if logged := page.Logged(); len(logged) > 0 {
 		t.Errorf("the page has logged %q", logged)

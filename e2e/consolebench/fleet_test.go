@@ -33,8 +33,9 @@ var regionNames = []federation.Region{
 
 // fleet is a made-up federation behind the engine's interface, seen from its first cluster.
 type fleet struct {
-	start time.Time
-	view  atomic.Pointer[reconcile.View]
+	start   time.Time
+	regions []federation.Region
+	view    atomic.Pointer[reconcile.View]
 
 	mu        sync.Mutex // guards what follows
 	in        routing.Inputs
@@ -46,15 +47,16 @@ type fleet struct {
 	changed    time.Duration
 }
 
-func newFleet(regions, clusters, services int) *fleet {
-	f := &fleet{start: time.Now(), in: routing.Inputs{
+// newFleet names the services by stem and a number.
+func newFleet(regions []federation.Region, clusters, services int, stem string) *fleet {
+	f := &fleet{start: time.Now(), regions: regions, in: routing.Inputs{
 		Federation: "prod", Members: map[federation.ClusterName]federation.Member{}, Exports: map[federation.ServiceName][]federation.Export{},
 		Health: map[federation.ClusterName]map[federation.ServicePort]federation.HeldRecord{}, Egress: map[federation.ServicePort]routing.EgressPort{},
 	}}
 	var names []federation.ClusterName
 	for i := range clusters {
-		region := regionNames[i%regions]
-		name := federation.ClusterName(fmt.Sprintf("%s-%c", region, 'a'+i/regions))
+		region := regions[i%len(regions)]
+		name := federation.ClusterName(fmt.Sprintf("%s-%c", region, 'a'+i/len(regions)))
 		names = append(names, name)
 		f.in.Members[name], f.in.Health[name] = federation.Member{Name: name, Region: region}, map[federation.ServicePort]federation.HeldRecord{}
 	}
@@ -62,7 +64,7 @@ func newFleet(regions, clusters, services int) *fleet {
 	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // the same fleet in every run
 	for i := range services {
 		namespace := []string{"shop", "payments", "search", "media", "identity"}[i%5]
-		port := federation.ServicePort{Service: federation.ServiceName{Namespace: namespace, Name: fmt.Sprintf("api-%03d", i)}, Port: 80}
+		port := federation.ServicePort{Service: federation.ServiceName{Namespace: namespace, Name: fmt.Sprintf("%s-%03d", stem, i)}, Port: 80}
 		f.in.Egress[port] = routing.EgressPort{Port: uint16(20000 + i)} //nolint:gosec // at most some thousands
 		for order, n := range random.Perm(clusters - 1)[:min(exporters, clusters-1)] {
 			name := names[n+1]
@@ -87,13 +89,13 @@ func newFleet(regions, clusters, services int) *fleet {
 // roundTrip puts the regions on a spiral around the first.
 func (f *fleet) roundTrip(a, b federation.Region) time.Duration {
 	place := func(r federation.Region) (x, y float64) {
-		i := float64(slices.Index(regionNames, r))
+		i := float64(slices.Index(f.regions, r))
 		return 32 * math.Sqrt(i) * math.Cos(2.4*i), 32 * math.Sqrt(i) * math.Sin(2.4*i)
 	}
 	ax, ay := place(a)
 	bx, by := place(b)
 	ms := 1.2 + math.Hypot(ax-bx, ay-by)
-	if a == regionNames[0] && b == f.slow {
+	if a == f.regions[0] && b == f.slow {
 		ms *= 2
 	}
 	return time.Duration(ms * float64(time.Millisecond))

@@ -167,7 +167,8 @@ func (c *callChain) showsMap(t *testing.T) {
 	console.Shows(t, ".pairs:has(tbody)", c.middle.id+" "+c.back.id+` \S+ req/s 0% .* 100% to us-west`)
 	console.Click(t, `.graph a[data-node="`+c.front.id+`"]`)
 	console.Shows(t, ".cause", "Slow because middle calls back in us-west")
-	console.Shows(t, ".graph:has(.edge.crosses)", "through a dependency")
+	console.Click(t, `.heading a[href^="#/map"]`)
+	console.Shows(t, ".graph:has(.edge.crosses)", "dependency at fault")
 	console.keep(t, "service-map")
 	if logged := console.Logged(); len(logged) > 0 {
 		t.Errorf("the browser's console has %q", logged)

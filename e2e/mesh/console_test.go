@@ -26,9 +26,11 @@ func TestConsole(t *testing.T) {
 	changes := c.s.chapter(t, "a rollout, a drain and a drill are on the timeline", c.changes)
 	c.s.chapter(t, "a drill has a report", c.drillReport, changes)
 	c.s.chapter(t, "what if a region dies", c.whatIf, changes) // which sets the objectives
+	c.s.chapter(t, "a drain says who and why, and its traffic returns", c.drains, changes)
 	c.s.chapter(t, "a slow pair is named", c.slowPair)
 	c.s.chapter(t, "a region dies", c.regionDies, changes)
 	c.s.chapter(t, "the keyboard and the theme", c.keyboard)
+	c.s.chapter(t, "every view fits a phone", c.phone, changes)
 	c.s.chapter(t, "a standby says that it is one", c.standby)
 	if logged := c.Logged(); len(logged) > 0 {
 		t.Errorf("the browser's console has %q", logged)
@@ -125,7 +127,7 @@ spec: {target: {region: us-east}, fault: {type: BlackHole}, duration: 6s, object
 	}
 	c.Shows(t, ".events", "Drill region-us-east is running")
 	c.Shows(t, ".events", "Drill region-us-east (is running the fault is over|passed)")
-	c.Shows(t, ".events", "Drill region-us-east passed")
+	c.Shows(t, ".events", `Drill region-us-east passed .*Traffic moved from us-east to us-west \(drill region-us-east\) .*Drill region-us-east began`)
 }
 
 func (c *onCall) drillReport(t *testing.T) {
@@ -134,17 +136,40 @@ func (c *onCall) drillReport(t *testing.T) {
 	c.Shows(t, ".figures", `Recovery [\d.]+ m?s objective: at most 5 s Failed connections \d+ of [1-9]`)
 	c.Shows(t, ".rows", "eu-west shop/checkout:80 us-east → us-west")
 	c.Shows(t, ".plot:has(canvas)", "Before the fault.*During it")
+	c.Shows(t, ".responses", "Before the fault eu-west .*During the fault eu-west")
 	c.keep(t, "drill")
 }
 
 func (c *onCall) whatIf(t *testing.T) {
 	c.open(t, "whatif")
 	c.Click(t, `.choices a[href="#/whatif/us-east"]`)
-	c.Shows(t, "h1", "If us-east is lost, 1 service fails over to clusters of unknown capacity") // the sample's export states none
+	c.Shows(t, "h1", "If us-east is lost, 1 service relies on clusters of unknown capacity") // the sample's export states none
 	c.Shows(t, ".takers", "us-west 100%")
 	c.keep(t, "whatif")
 	c.Click(t, `.choices a[href="#/whatif/eu-west"]`)
 	c.Shows(t, "main", "no traffic moves.*eu-west exports no service")
+}
+
+func (c *onCall) drains(t *testing.T) {
+	run := func(args ...string) {
+		t.Helper()
+		if out, err := c.s.ctl(t, "eu-west", args...); err != nil {
+			t.Fatal(err, out)
+		}
+	}
+	c.open(t, "regions/us-east")
+	run("drain", "region", "us-east", "--for", "10m", "--return-ramp", "10s", "--reason", "new kernel")
+	c.Shows(t, ".clusters", `us-east Drained <?\d+ s since .* requested in eu-west by \S+, until .* UTC: new kernel`)
+	c.open(t, "whatif/us-west")
+	c.Shows(t, "h1", "If us-west is lost, 1 service moves to a drained cluster")
+	c.Shows(t, ".readiness", `Standby drained us-east \(drained\)`)
+
+	c.open(t, "services/shop/checkout")
+	c.Shows(t, "h1", "goes to us-west$")
+	run("undrain", "region", "us-east")
+	c.Shows(t, ".heading", `goes to us-east \(\d+ %\) and us-west \(\d+ %\) Returning: \d+ %`)
+	c.keep(t, "service-returning")
+	c.Shows(t, "h1", "goes to us-east$")
 }
 
 func (c *onCall) slowPair(t *testing.T) {
@@ -181,14 +206,14 @@ func (c *onCall) regionDies(t *testing.T) {
 		c.s.meter.Missed(t, began, fmt.Sprintf("the failover showed %.0f ms after it was decided, want at most 2 s", lag))
 	}
 	c.Shows(t, "h1", "us-east is unreachable")
-	c.Shows(t, "[data-region=us-east]", "(?i)down no traffic from here")
+	c.Shows(t, "[data-region=us-east]", "(?i)down no traffic from this cluster")
 	c.Shows(t, "[data-region=us-west]", `Healthy [\d.]+ req/s`)
-	c.Shows(t, "[data-topic=Objectives]", "Objectives hold|misses its objectives|burning fast")
+	c.Shows(t, "[data-topic=Objectives]", "meets its objectives|misses its objectives|burning fast")
 	c.keep(t, "overview")
 
 	c.Click(t, `.rows a[href="#/services/shop/checkout"]`)
 	c.Shows(t, ".heading", "shop/checkout:80 goes to us-west")
-	c.Shows(t, ".cause + .notes", "It has left us-east: unreachable. Rule: eu-west:shop/checkout")
+	c.Shows(t, ".cause + .notes", "It has left us-east: unreachable. .*The policy eu-west:shop/checkout orders the clusters")
 	c.Shows(t, ".targets", "us-west Serving intended 100% actual 100% 2 of 2 .* us-east Unreachable intended 0% actual 0%")
 	c.Shows(t, ".reasons", "Path Last resort .*Down.* Changes when a gateway of us-east answers ours")
 	c.keep(t, "service")
@@ -239,12 +264,23 @@ func (c *onCall) keyboard(t *testing.T) {
 	}
 	c.keep(t, "overview-dark")
 	c.Press(t, "t")
-	c.Resize(t, 420, 800)
+}
+
+func (c *onCall) phone(t *testing.T) {
+	c.Resize(t, browser.PhoneWidth, browser.Height)
 	defer c.Resize(t, browser.Width, browser.Height)
-	if browser.Eval[bool](t, c.Page, "document.documentElement.scrollWidth > innerWidth") {
-		t.Error("the overview is wider than a phone")
+	for _, view := range []struct{ name, link, selector string }{
+		{"overview", "", ".map"}, {"region", "regions/us-east", ".clusters"}, {"latency", "latency", ".origin"}, {"services", "services", ".rows"},
+		{"service", "services/shop/checkout", ".targets"}, {"timeline", "timeline", ".events"}, {"drill", "drills", ".probes"},
+		{"whatif", "whatif/us-east", ".readiness"}, {"map", "map", ".graph"},
+	} {
+		c.open(t, view.link)
+		c.Shows(t, view.selector, "us-east|checkout")
+		if texts := c.CutOff(t); len(texts) > 0 {
+			t.Errorf("%s cuts off %q", view.name, texts)
+		}
+		c.keep(t, view.name+"-phone")
 	}
-	c.keep(t, "overview-phone")
 }
 
 func (c *onCall) standby(t *testing.T) {
@@ -267,6 +303,9 @@ func (c *onCall) standby(t *testing.T) {
 func (c *onCall) stale(t *testing.T) {
 	c.open(t, "")
 	c.Shows(t, ".live", "Live")
+	noError(t, c.s.world.WAN.Isolate("us-east", true))
+	t.Cleanup(func() { noError(t, c.s.world.WAN.Isolate("us-east", false)) })
+	c.Shows(t, "[data-topic=Health]", `us-east is unreachable For \d+ s`)
 	leader := c.s.leader(t, "eu-west")
 	if err := leader.Pause(); err != nil {
 		t.Fatal(err)
@@ -277,4 +316,5 @@ func (c *onCall) stale(t *testing.T) {
 	leader.Kill()
 	c.Shows(t, ".live", "Live") // from the new leader, without a reload
 	c.Shows(t, "main:not(.stale)", "shop/checkout")
+	c.Shows(t, "[data-topic=Health]", `us-east is unreachable For at least \d+ s`) // it has not seen the outage begin
 }

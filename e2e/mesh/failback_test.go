@@ -73,7 +73,7 @@ func (s *scene) holdsUntilFailback(t *testing.T) {
 	go s.ForwardConsole(l, s.world.Clusters["eu-west"])
 	console := &onCall{Page: browser.New(t), s: s, url: "http://" + l.Addr().String() + "/"}
 	console.open(t, "services/"+w.id)
-	console.Shows(t, "main", "us-east is held until “causewayctl "+failback)
+	console.Shows(t, "main", "us-east awaits a manual failback: run causewayctl "+failback)
 	console.keep(t, "service-held")
 
 	if out := owner(t, failback); !strings.Contains(out, "release 2 is published") {

@@ -78,10 +78,12 @@ func (w *webService) checksStandby(t *testing.T, console *onCall) {
 		}
 	}
 	console.open(t, "whatif/us-east")
-	console.Shows(t, "h1", "1 service relies on a failover that failed its last drill")
-	console.Shows(t, "main", w.id+":80 Drill failed us-west Unknown .*Failed")
+	console.Shows(t, "h1", "1 service moves to a standby that is known to fail")
+	console.Shows(t, "main", w.id+`:80 Standby fails us-west \(fails\) Unknown .*Failed`)
 	console.keep(t, "whatif-failed-drill")
-	w.author().AwaitFailure(t, "simulate --each-region", "FAILED")
+	console.open(t, "services/"+w.id)
+	console.Shows(t, ".targets", "us-west Known to fail")
+	w.author().AwaitFailure(t, "simulate --each-region", "FAILED", "1 service moves to a standby that is known to fail")
 
 	w.kubectl(t, "eu-west", "delete", "failoverdrill", "checked")
 	w.west.set(inStock)

@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -20,16 +21,29 @@ func (s *Server) explain(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	services, err := s.explained(r.Context(), only, asked)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	writeJSON(w, services)
+}
+
+// Explain is what GET /v1/explain answers for one service.
+func (s *Server) Explain(ctx context.Context, service federation.ServiceName) ([]explain.Service, error) {
+	return s.explained(ctx, func(p federation.ServicePort) bool { return p.Service == service }, nil)
+}
+
+func (s *Server) explained(ctx context.Context, only func(federation.ServicePort) bool, asked *request) ([]explain.Service, error) {
 	services, err := s.decisions(only)
 	if err == nil {
 		err = s.addHTTPRules(services, asked)
 	}
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusServiceUnavailable)
-		return
+		return nil, err
 	}
-	s.addImport(r.Context(), services)
-	writeJSON(w, services)
+	s.addImport(ctx, services)
+	return services, nil
 }
 
 func (s *Server) decisions(only func(federation.ServicePort) bool) ([]explain.Service, error) {

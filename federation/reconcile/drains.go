@@ -15,6 +15,8 @@ type HeldDrain struct {
 	Why string
 	// Ends is when this cluster stops following it; zero is never.
 	Ends time.Time
+	// Since is when this cluster first read it as it is; zero is unknown.
+	Since time.Time `json:",omitzero"`
 }
 
 // drainClock records when this cluster first saw each drain. A timed drain ends that long after, even

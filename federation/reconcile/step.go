@@ -79,7 +79,8 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	s.drains.recall(r.stored.Drains, r.stored.DrainsSeen, in.Wall, now)
 	drains := s.drains.hold(r.stored.Drains, in.Spec, now)
 	for i, d := range drains {
-		if seen, known := r.stored.DrainsSeen[d.ID]; known && d.For > 0 {
+		seen, known := r.stored.DrainsSeen[d.ID]
+		if drains[i].Since = seen; known && d.For > 0 {
 			drains[i].Ends = seen.Add(d.For)
 		}
 	}

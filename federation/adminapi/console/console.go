@@ -10,13 +10,11 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/decide/drill"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/version"
@@ -80,6 +78,7 @@ func (c *Console) Handler() http.Handler {
 	mux.HandleFunc("GET /api/services", c.serveServices)
 	mux.HandleFunc("GET /api/services/{namespace}/{name}", c.serveService)
 	mux.HandleFunc("GET /api/map", c.serveMap)
+	mux.HandleFunc("POST /api/whatif/{region}", c.serveWhatIf)
 	mux.HandleFunc("GET /api/timeline", c.serveTimeline)
 	mux.HandleFunc("GET /api/drills", c.serveDrills)
 	mux.HandleFunc("GET /api/drills/{name}", c.serveDrill)
@@ -97,13 +96,15 @@ func (c *Console) Handler() http.Handler {
 // moment is what the console knows at one time. Nobody changes it.
 type moment struct {
 	*reconcile.View
-	// age is for how long the engine has made no newer View.
-	age time.Duration
+	// at is when the View was first seen, and began when this leader term was.
+	at, began time.Time
 	// events are those that the console has noted itself, the oldest first; revision grows with each.
-	events   []event
-	revision uint64
-	causes   failoverCauses
-	homes    homes
+	events            []event
+	revision          uint64
+	causes            failoverCauses
+	homes             homes
+	runs              watchedRuns
+	outages, degraded episodes
 }
 
 // observe takes in the engine's View if it is a new one.
@@ -118,7 +119,11 @@ func (c *Console) observe() moment {
 		}
 		c.view, c.viewAt = v, now
 	}
-	return moment{View: c.view, age: time.Since(c.viewAt), events: c.timeline.events, revision: c.timeline.revision, causes: c.timeline.causes, homes: c.homes}
+	t := &c.timeline
+	return moment{
+		View: c.view, at: c.viewAt, began: t.began, events: t.events, revision: t.revision, causes: t.causes, homes: c.homes,
+		runs: t.runs, outages: t.outages, degraded: t.degraded,
+	}
 }
 
 // awaitNews returns once the timeline is past the revision that the page has, or after refreshEvery.
@@ -157,7 +162,7 @@ func (c *Console) serveDrills(w http.ResponseWriter, _ *http.Request) {
 	runs := c.deps.View().DrillRuns
 	var out []drillSummary
 	for _, name := range slices.Sorted(maps.Keys(runs)) {
-		out = append(out, drillSummary{Name: name, Phase: drill.Proven(runs[name]).Phase, Began: runs[name].Began})
+		out = append(out, drillSummary{Name: name, Phase: runs[name].Phase, Began: runs[name].Began, Label: drillLabel(runs[name].Phase)})
 	}
 	slices.SortStableFunc(out, func(a, b drillSummary) int { return b.Began.Compare(a.Began) })
 	writeJSON(w, first(out, maxEvents))
@@ -167,8 +172,7 @@ func (c *Console) serveDrills(w http.ResponseWriter, _ *http.Request) {
 func (c *Console) serveDrill(w http.ResponseWriter, r *http.Request) {
 	var report *drillReport
 	if run, exists := c.deps.View().DrillRuns[r.PathValue("name")]; exists {
-		run = drill.Proven(run)
-		report = &drillReport{DrillRun: run, Sum: drill.Sum(run.Readings), Unit: drill.Unit(run.DrillSpec)}
+		report = reportOf(run)
 	}
 	writeJSON(w, report)
 }
@@ -188,12 +192,14 @@ func (c *Console) serveOverview(w http.ResponseWriter, r *http.Request) {
 	m := c.awaitNews(r.Context(), r.URL.Query().Get("after"))
 	pairs := c.deps.API.Latency().Pairs
 	troubled, ports := sortPairs(m.View, pairs), m.ports(nil)
-	writeJSON(w, overview{
-		Now: time.Now(), Revision: m.revision, AgeMS: m.age.Milliseconds(), Version: version.String(), Replica: c.deps.Replica,
+	o := overview{
+		Now: time.Now(), Revision: m.revision, AgeMS: time.Since(m.at).Milliseconds(), Version: version.String(), Replica: c.deps.Replica,
 		Federation: c.deps.Federation(), Cluster: string(m.Self), Configured: m.Configured, Leading: m.Leading,
-		Warnings: warnings(m.View), Regions: regions(m.View, pairs, failingClusters(ports)), Pairs: first(pairs, overviewPairs), TroubledPairs: troubled,
-		Services: summarize(ports), Events: first(m.allEvents(), overviewEvents),
-	})
+		Warnings: warnings(m.View), Regions: m.regions(pairs, failingClusters(ports)), Pairs: first(pairs, overviewPairs), TroubledPairs: troubled,
+		Services: summarize(ports), Events: first(m.allEvents(), overviewEvents), PairLabels: pairLabels,
+	}
+	o.conclude(ports)
+	writeJSON(w, o)
 }
 
 // sortPairs puts the pairs that need a look first, the worst at the start, and counts them. Links that
@@ -220,26 +226,23 @@ func sortPairs(v *reconcile.View, pairs []explain.RegionPair) (troubled int) {
 	return troubled
 }
 
-func regions(v *reconcile.View, pairs []explain.RegionPair, failing map[federation.ClusterName]bool) []region {
-	byName, traffic := map[federation.Region]*region{}, v.RegionTraffic()
+func (m moment) regions(pairs []explain.RegionPair, failing map[federation.ClusterName]bool) []region {
+	byName, traffic := map[federation.Region]*region{}, m.RegionTraffic()
 	var own federation.Region
 	degraded := map[federation.ClusterName]string{}
-	for name, c := range degradedClusters(v) {
+	for name, c := range degradedClusters(m.View) {
 		degraded[name] = c.String()
 	}
-	for _, m := range v.Members {
-		r := byName[m.Region]
+	for _, one := range m.Members {
+		r := byName[one.Region]
 		if r == nil {
-			r = &region{Name: m.Region, Requests: requestsOf(traffic[m.Region])}
-			byName[m.Region] = r
+			r = &region{Name: one.Region, Requests: requestsOf(traffic[one.Region])}
+			byName[one.Region] = r
 		}
-		if m.Self {
-			r.Own, own = true, m.Region
+		if one.Self {
+			r.Own, own = true, one.Region
 		}
-		r.Clusters = append(r.Clusters, cluster{
-			Name: m.Name, Verdict: m.Verdict.Kind, Down: m.Verdict.Kind.Dead(), Cause: m.Verdict.Cause, AgeMS: m.Verdict.Age.Milliseconds(), Degraded: degraded[m.Name], Failing: failing[m.Name], Via: m.Via,
-			Drained: slices.ContainsFunc(v.Drains, func(d reconcile.HeldDrain) bool { return d.Holds && d.Covers(m.Member, federation.ServiceName{}) }),
-		})
+		r.Clusters = append(r.Clusters, m.cluster(&one, degraded[one.Name], failing[one.Name]))
 	}
 	for i, p := range pairs {
 		if r := byName[federation.Region(p.To)]; r != nil && p.From == string(own) {
@@ -248,7 +251,10 @@ func regions(v *reconcile.View, pairs []explain.RegionPair, failing map[federati
 	}
 	out := make([]region, 0, len(byName))
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		out = append(out, *byName[name])
+		r := byName[name]
+		r.Label, r.Down = r.label(), !slices.ContainsFunc(r.Clusters, func(c cluster) bool { return !c.unreachable() })
+		r.Headline = string(name) + ": " + lowerFirst(r.Label.Text)
+		out = append(out, *r)
 	}
 	return out
 }
@@ -263,7 +269,7 @@ func warnings(v *reconcile.View) []string {
 			out = append(out, text)
 		}
 	}
-	note(v.SelfRemoved(), "This cluster is no member any more: "+v.NameConflict)
+	note(v.SelfRemoved(), "This cluster is no longer a member: "+v.NameConflict)
 	note(v.NameConflict != "" && !v.SelfRemoved(), "Another cluster holds this cluster's name: "+v.NameConflict)
 	note(!v.StoreSynced, "The policy store has not been read yet ("+v.Store.Reason+"). Members, services and policies may be missing or out of date.")
 	note(v.StoreSynced && !v.Store.Connected && v.Store.Age >= storeStaleAfter,
@@ -275,12 +281,12 @@ func warnings(v *reconcile.View) []string {
 	const shown = 3
 	holds, failed := v.HoldStatus(), slices.DeleteFunc(v.FailedDestinations(), func(j federation.Judgement) bool { return j.Live })
 	for _, h := range holds[:min(len(holds), shown)] {
-		out = append(out, strings.ReplaceAll(h.String(), "`", `"`)+".")
+		out = append(out, h.String()+".")
 	}
 	for _, j := range failed[:min(len(failed), shown)] {
-		out = append(out, j.String()+".")
+		out = append(out, j.String()+". Repair it and test it again to end this warning.")
 	}
-	note(max(len(holds), len(failed)) > shown, `There are more: "causewayctl status" lists them.`)
+	note(max(len(holds), len(failed)) > shown, "There are more: `causewayctl status` lists them.")
 	return out
 }
 
@@ -324,7 +330,11 @@ func drawMap(pairs []explain.Pair, causes map[string]explain.Diagnosis, view map
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(shown)) {
-		out.Nodes = append(out.Nodes, mapNode{ID: id, Services: sizes[id], Cause: gravest[id].Cause, Failing: gravest[id].Failing > 0})
+		node := mapNode{ID: id, Services: sizes[id], Cause: gravest[id].Cause, Failing: gravest[id].Failing > 0}
+		if why := gravest[id]; why.Cause != "" {
+			node.Label = label{severity(routeOK, &why), diagnosisText(why.Cause)}
+		}
+		out.Nodes = append(out.Nodes, node)
 	}
 	return out
 }
@@ -372,21 +382,12 @@ func (c *Console) serveMap(w http.ResponseWriter, r *http.Request) {
 const maxListedPorts = 200
 
 func (c *Console) serveServices(w http.ResponseWriter, r *http.Request) {
-	filter := strings.ToLower(r.URL.Query().Get("filter"))
-	now := c.observe()
-	matches := slices.DeleteFunc(now.ports(nil), func(p port) bool {
-		text := p.Service + ":" + p.Port + " " + string(p.To.Cluster) + " " + string(p.To.Region) + " " + string(p.State) + " " + string(p.Objectives.State) + " " + string(p.Cause)
-		return !strings.Contains(strings.ToLower(text), filter)
-	})
+	filter, now := r.URL.Query().Get("filter"), c.observe()
+	found := slices.DeleteFunc(now.ports(nil), func(p port) bool { return !matches(p.searchText(), filter) })
 	writeJSON(w, struct {
 		Matches int    `json:"matches"`
 		Ports   []port `json:"ports"`
 		// Denied are the first services that are not imported because of access rules.
 		Denied []string `json:"denied,omitempty"`
-	}{len(matches), first(matches, maxListedPorts), first(now.denied(filter), maxListedPorts)})
-}
-
-// serveService answers with no port for a service that the cluster does not import.
-func (c *Console) serveService(w http.ResponseWriter, r *http.Request) {
-	writeJSON(w, c.observe().ports(&federation.ServiceName{Namespace: r.PathValue("namespace"), Name: r.PathValue("name")}))
+	}{len(found), first(found, maxListedPorts), first(now.denied(filter), maxListedPorts)})
 }

@@ -15,7 +15,9 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
+	"github.com/causeway-mesh/causeway/federation/decide/plan"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
+	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
@@ -45,7 +47,7 @@ func newRig() *rig {
 		})
 		r.in.Health[m.Name] = map[federation.ServicePort]federation.HeldRecord{checkout: {HealthRecord: federation.HealthRecord{Cluster: m.Name, Port: checkout, Ready: 2, Total: 2}}}
 	}
-	r.Console = New(Deps{View: r.view.Load, API: adminapi.NewServer(adminapi.Deps{}), Replica: "op-1", Federation: func() string { return "prod" }})
+	r.Console = New(Deps{View: r.view.Load, API: adminapi.NewServer(adminapi.Deps{Engine: rigEngine{r}}), Replica: "op-1", Federation: func() string { return "prod" }})
 	r.round()
 	return r
 }
@@ -83,10 +85,33 @@ func (r *rig) change(edit func(*reconcile.View)) {
 	r.observe()
 }
 
-func get[T any](t *testing.T, r *rig, path string) (response T) {
+// rigEngine answers the admin API from the rig's router.
+type rigEngine struct{ r *rig }
+
+func (e rigEngine) View() *reconcile.View { return e.r.view.Load() }
+
+func (e rigEngine) Plan(plan.Change) (plan.Plan, error) { return plan.Plan{}, engine.ErrNotDecided }
+
+func (e rigEngine) Explain(only func(federation.ServicePort) bool) (out []routing.Decision, err error) {
+	if d, ok := e.r.router.Explain(checkout); ok && only(checkout) {
+		out = append(out, d)
+	}
+	return out, nil
+}
+
+func (e rigEngine) Fleet() (routing.Fleet, error) {
+	return routing.Fleet{Inputs: e.r.in, State: e.r.router.State(), Now: e.r.now}, nil
+}
+
+func get[T any](t *testing.T, r *rig, path string) T {
+	t.Helper()
+	return ask[T](t, r, http.MethodGet, path)
+}
+
+func ask[T any](t *testing.T, r *rig, method, path string) (response T) {
 	t.Helper()
 	w := httptest.NewRecorder()
-	r.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil))
+	r.Handler().ServeHTTP(w, httptest.NewRequest(method, "http://localhost"+path, nil))
 	if err := json.Unmarshal(w.Body.Bytes(), &response); err != nil {
 		t.Fatalf("%s: %d %s: %v", path, w.Code, w.Body, err)
 	}
@@ -122,6 +147,56 @@ func TestAServiceCountsAsMovedUntilItIsBack(t *testing.T) {
 	want("after the failback", routeOK)
 	r.round("east", "west")
 	want("without any exporter", routeUnserved)
+}
+
+func TestAReturnShowsHowFarItHasCome(t *testing.T) {
+	r := newRig()
+	r.in.Exports = map[federation.ServiceName][]federation.Export{checkout.Service: r.in.Exports[checkout.Service][1:]} // east-2 and west
+	r.round()
+	r.in.Drains = []federation.Drain{{ID: federation.PolicyID{Origin: "eu", Name: "east"}, Region: "east", ReturnRamp: 3 * time.Minute}}
+	for range 60 {
+		r.round()
+	}
+	r.in.Drains = nil
+	for range 45 {
+		r.round()
+	}
+	o := get[overview](t, r, "/api/overview")
+	if p := o.Services.Urgent[0]; p.Label != (label{toneWarn, "Returning: 30 %"}) || p.Headline != "goes to east-2 (30 %) and west (70 %)" || o.Headline != "1 service is returning: 30 %." {
+		t.Errorf("%q: %+v", o.Headline, p)
+	}
+	for range 180 {
+		r.round()
+	}
+	if got := get[overview](t, r, "/api/overview").Answers[1].Title; got != "Nothing has moved" {
+		t.Errorf("after the ramp: %q", got)
+	}
+}
+
+func TestARampToANewFirstChoiceIsNoReturn(t *testing.T) {
+	r := newRig()
+	for range 60 {
+		r.round()
+	}
+	p := &federation.Policy{ID: federation.PolicyID{Origin: "eu", Namespace: "shop", Name: "west-first"}}
+	p.Targets, p.Regions, p.Spill.Ramp = []federation.ServiceName{checkout.Service}, []federation.Region{"west", "east"}, time.Minute
+	r.in.Policies = []*federation.Policy{p}
+	for range 15 {
+		r.round()
+	}
+	if got := get[overview](t, r, "/api/overview").Services.Urgent[0].Label.Text; got != "Moving: 30 %" {
+		t.Error(got)
+	}
+}
+
+func TestTheFilterFindsTheWordsOnScreen(t *testing.T) {
+	r := newRig()
+	r.round("west")
+	for filter, want := range map[string]int{"Fewer+clusters": 1, "checkout+": 1, "+none+SET+east-2": 1, "Reduced": 1, "checkout+normal": 0} {
+		if got := get[struct{ Matches int }](t, r, "/api/services?filter="+filter).Matches; got != want {
+			t.Errorf("%q has %d matches, want %d", filter, got, want)
+		}
+	}
 }
 
 func TestAPartialSpillIsShown(t *testing.T) {

@@ -3,6 +3,7 @@ package console
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
@@ -44,22 +45,26 @@ func degradedClusters(v *reconcile.View) map[federation.ClusterName]degradedClus
 }
 
 // degradedEvents has an event for each cluster that begins or ceases to be degraded for any port.
-func (t *timeline) degradedEvents(v *reconcile.View) (out []event) {
-	next := degradedClusters(v)
-	for name, c := range next {
-		if !t.degraded[name] {
-			out = append(out, event{Kind: kindCluster, Tone: toneWarn, Title: string(name) + ": degraded", Detail: c.String()}.naming(c.services))
+func (t *timeline) degradedEvents(v *reconcile.View, now time.Time) (out []event) {
+	next := episodes{}
+	for name, c := range degradedClusters(v) {
+		was, ongoing := t.degraded[name]
+		if next[name] = was; ongoing && !t.outlasts(was) {
+			continue
 		}
+		e := episode{began: now, earlier: ongoing || now.Sub(t.began) < settling}
+		if outage, down := t.outages[name]; !down || outage.drill != "" {
+			e.drill = t.drillBehind(v, name, func(f fault) bool { return f.spec.Target.ControlPlane == "" && f.spec.Target.Covers(c.port.Service) })
+		}
+		next[name] = e
+		out = append(out, event{Earlier: e.earlier, Kind: kindCluster, Tone: toneWarn, Title: string(name) + ": degraded", Detail: c.String()}.naming(c.services).ofDrill(e.drill))
 	}
-	for name := range t.degraded {
+	for name, was := range t.degraded {
 		if _, still := next[name]; !still && !member(v, name).Verdict.Kind.Dead() {
-			out = append(out, event{Kind: kindCluster, Tone: toneGood, Title: string(name) + ": no longer degraded"})
+			out = append(out, event{Kind: kindCluster, Tone: toneGood, Title: string(name) + ": no longer degraded"}.ofDrill(was.drill))
 		}
 	}
-	t.degraded = make(map[federation.ClusterName]bool, len(next))
-	for name := range next {
-		t.degraded[name] = true
-	}
+	t.degraded = next
 	return sortedByTitle(out)
 }
 

@@ -3,6 +3,8 @@ package console
 import (
 	"slices"
 	"time"
+
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 const (
@@ -26,13 +28,14 @@ const (
 )
 
 // tone chooses an event's symbol and colour.
-type tone string
+type tone = explain.Tone
 
 const (
-	toneGood tone = "good"
-	toneInfo tone = "info"
-	toneWarn tone = "warn"
-	toneBad  tone = "bad"
+	toneNone = explain.ToneNone
+	toneGood = explain.ToneGood
+	toneInfo = explain.ToneInfo
+	toneWarn = explain.ToneWarn
+	toneBad  = explain.ToneBad
 )
 
 // event is one entry of the timeline.
@@ -42,7 +45,7 @@ type event struct {
 	Tone   tone      `json:"tone"`
 	Title  string    `json:"title"`
 	Detail string    `json:"detail"`
-	// Earlier says that it was in force already at At, when this replica began to lead.
+	// Earlier says that it was in force already at At, and that this leader has not seen it begin.
 	Earlier bool `json:"earlier,omitempty"`
 	// Services and Drill are what the entry links to; MoreServices counts those left out.
 	Services     []string `json:"services,omitempty"`
@@ -55,7 +58,7 @@ type event struct {
 
 // allEvents are the console's own, the engine's failovers and the store's drills, the newest first.
 func (m moment) allEvents() []event {
-	all := slices.Concat(m.events, m.failoverEvents(), drillEvents(m.View))
+	all := slices.Concat(m.events, m.failoverEvents(), m.drillEvents())
 	slices.SortStableFunc(all, func(a, b event) int { return a.At.Compare(b.At) })
 	slices.Reverse(all)
 	return all

@@ -29,7 +29,7 @@ var causeTexts = map[string]string{
 	string(routing.ReasonRelayed):          "reached only through a relay",
 	string(routing.ReasonPathDead):         "unreachable",
 	string(routing.ReasonPartitioned):      "unreachable",
-	string(routing.ReasonHeld):             "held for a manual failback",
+	string(routing.ReasonHeld):             "awaiting a manual failback",
 	string(routing.ReasonFollowing):        "following a service that it must be near",
 	string(routing.ReasonUnlisted):         "not listed by the policy",
 	string(routing.ReasonDrained):          "drained",
@@ -49,11 +49,17 @@ func causeText(cause string) string { return cmp.Or(causeTexts[cause], cause) }
 // cause is why traffic left a cluster: a verdict, a reason of routing, or causePreferred.
 type cause struct{ name, evidence string }
 
+// failoverCause adds the drill that accounts for a degraded cluster, which it may still be when the fault has ended.
+type failoverCause struct {
+	cause
+	drill string
+}
+
 // failoverCauses are those of a View's failovers by ID, as of when each happened. The map is
 // replaced, never written to.
-type failoverCauses map[uint64]cause
+type failoverCauses map[uint64]failoverCause
 
-func (c failoverCauses) next(v *reconcile.View) (next failoverCauses, changed bool) {
+func (c failoverCauses) next(v *reconcile.View, degraded episodes) (next failoverCauses, changed bool) {
 	if !slices.ContainsFunc(v.Failovers, func(f reconcile.FailoverEvent) bool { _, known := c[f.ID]; return !known }) {
 		return c, false
 	}
@@ -61,7 +67,11 @@ func (c failoverCauses) next(v *reconcile.View) (next failoverCauses, changed bo
 	for _, f := range v.Failovers {
 		var known bool
 		if next[f.ID], known = c[f.ID]; !known {
-			next[f.ID] = causeOf(v, f)
+			one := failoverCause{cause: causeOf(v, f)}
+			if f.Cause == string(routing.ReasonDegraded) {
+				one.drill = degraded[f.From].drill
+			}
+			next[f.ID] = one
 		}
 	}
 	return next, true
@@ -98,7 +108,15 @@ func (m moment) failoverEvents() []event {
 	}
 	var incidents [][]reconcile.FailoverEvent
 	latest := map[key]int{}
+	leftFor := map[federation.ClusterName]string{} // the drill for which traffic has last left a cluster
 	for _, f := range m.Failovers {
+		if f.Cause == causePreferred {
+			f.Drill = cmp.Or(f.Drill, leftFor[f.To])
+			delete(leftFor, f.To)
+		} else {
+			f.Drill = cmp.Or(f.Drill, m.causes[f.ID].drill)
+			leftFor[f.From] = f.Drill
+		}
 		k := key{member(m.View, f.From).Region, m.causes[f.ID].name, f.Drill, f.Run}
 		if i, open := latest[k]; !open || f.At.Sub(incidents[i][0].At) > sameIncident {
 			latest[k], incidents = len(incidents), append(incidents, nil)
@@ -114,7 +132,7 @@ func (m moment) failoverEvents() []event {
 
 func (m moment) failoverEvent(incident []reconcile.FailoverEvent) event {
 	f := incident[0]
-	e := event{At: f.At, Kind: kindFailover, Tone: toneWarn, Drill: f.Drill}
+	e := event{At: f.At, Kind: kindFailover, Tone: toneWarn}
 	var from, to []federation.ClusterName
 	var services []string
 	for _, one := range incident {
@@ -135,7 +153,7 @@ func (m moment) failoverEvent(incident []reconcile.FailoverEvent) event {
 	} else if f.Drill != "" {
 		e.RecoveryMS = explain.Millis(drillRecovery(m.DrillRuns[f.Drill], f.Run))
 	}
-	return e.naming(services)
+	return e.naming(services).ofDrill(f.Drill)
 }
 
 // places names one cluster, or the regions of several, or counts those.

@@ -12,6 +12,9 @@ import (
 // otherClients is the node of all callers that are no exported service. No namespace has that name.
 const otherClients = "(other)"
 
+// failingFrom is the part of an edge's calls from which it counts as failing.
+const failingFrom = 0.02
+
 // serviceMap is the answer to GET /api/map.
 type serviceMap struct {
 	// Nodes and Edges are sorted by name, so that the same calls get the same layout.
@@ -36,6 +39,7 @@ type mapNode struct {
 	// Cause is that of its gravest diagnosis, if it has one. Failing says that calls fail.
 	Cause   explain.Cause `json:"cause,omitempty"`
 	Failing bool          `json:"failing,omitempty"`
+	Label   label         `json:"label,omitzero"`
 }
 
 // mapEdge is the sum of the pairs between two nodes, with the fields of explain.Pair.
@@ -49,6 +53,8 @@ type mapEdge struct {
 	MeanMS      float64  `json:"meanMs"`
 	CrossRegion float64  `json:"crossRegion"`
 	Regions     []string `json:"regions,omitempty"`
+	// Fails says that enough of the calls fail to draw attention.
+	Fails bool `json:"fails,omitempty"`
 
 	// hops is the distance from the service around which the map is drawn.
 	hops int
@@ -60,13 +66,14 @@ func (e *mapEdge) add(p *explain.Pair) {
 		e.Failing, e.MeanMS, e.CrossRegion = mean(e.Failing, p.Failing), mean(e.MeanMS, p.MeanMS), mean(e.CrossRegion, p.CrossRegion)
 	}
 	e.PerSecond, e.Elsewhere, e.Open = e.PerSecond+p.PerSecond, e.Elsewhere+p.ElsewherePerSecond, e.Open+p.Open
+	e.Fails = e.Failing >= failingFrom
 	e.Regions = slices.Compact(slices.Sorted(slices.Values(append(e.Regions, p.Regions...))))
 }
 
 // urgency is 0 for an edge whose calls succeed and stay in their region.
 func (e *mapEdge) urgency() int {
 	switch {
-	case e.Failing >= 0.02:
+	case e.Fails:
 		return 2
 	case e.CrossRegion > 0 && e.From != otherClients:
 		return 1

@@ -41,7 +41,7 @@ func TestAMapShowsWhatMattersFirst(t *testing.T) {
 	}
 	causes := map[string]explain.Diagnosis{"bank/ledger": {Cause: explain.CausePodsFail, Failing: 1}}
 	all := drawMap(pairs, causes, mapView{})
-	if want := []mapNode{{"bank", 1, explain.CausePodsFail, true}, {ID: "shop", Services: 202}}; !slices.Equal(all.Nodes, want) || len(all.Edges) != 1 {
+	if want := []mapNode{{"bank", 1, explain.CausePodsFail, true, label{toneBad, "pods fail"}}, {ID: "shop", Services: 202}}; !slices.Equal(all.Nodes, want) || len(all.Edges) != 1 {
 		t.Errorf("all: %+v", all)
 	}
 	shop := drawMap(pairs, causes, mapView{namespace: "shop"})

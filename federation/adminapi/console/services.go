@@ -17,14 +17,16 @@ import (
 type routeState string
 
 const (
-	routeUnserved routeState = "Unserved" // no reachable cluster takes it
-	routeShedding routeState = "Shedding" // a part is refused for want of capacity
-	routeDegraded routeState = "Degraded" // a cluster that serves badly keeps much of it
-	routeMoved    routeState = "Moved"    // it has left its home
-	routeSpilling routeState = "Spilling" // a part goes elsewhere, because too few endpoints are ready
-	routeAdvised  routeState = "Advised"  // it would move, but for the mode Advise
-	routeReduced  routeState = "Reduced"  // it is at home, but another cluster is impaired
-	routeOK       routeState = "OK"
+	routeUnserved  routeState = "Unserved"  // no reachable cluster takes it
+	routeShedding  routeState = "Shedding"  // a part is refused for want of capacity
+	routeDegraded  routeState = "Degraded"  // a cluster that serves badly keeps much of it
+	routeMoved     routeState = "Moved"     // it has left its home
+	routeReturning routeState = "Returning" // a ramp brings it back to its home
+	routeMoving    routeState = "Moving"    // a ramp takes it to other clusters
+	routeSpilling  routeState = "Spilling"  // a part goes elsewhere, because too few endpoints are ready
+	routeAdvised   routeState = "Advised"   // it would move, but for the mode Advise
+	routeReduced   routeState = "Reduced"   // it is at home, but another cluster is impaired
+	routeOK        routeState = "OK"
 )
 
 // objectiveState says whether a service's objectives hold, by the burn of its error budget.
@@ -48,6 +50,14 @@ type port struct {
 	Tone    tone          `json:"tone"`
 	Cause   explain.Cause `json:"cause,omitempty"`
 	Finding string        `json:"finding,omitempty"`
+	// Label is the state or the cause in words. Headline continues the port's name, such as "goes to us-west".
+	// Destination is the clusters that get its traffic, in words.
+	Label       label  `json:"label"`
+	Headline    string `json:"headline"`
+	Destination string `json:"destination"`
+	// Progress is how far a ramp has come, 0 to 1; nil without one. Ramp is that in words, such as "Returning: 30 %".
+	Progress *float64 `json:"progress,omitempty"`
+	Ramp     string   `json:"ramp,omitempty"`
 	// To is the best cluster that takes traffic. From is the home that it has left, for the reason Why.
 	To         place      `json:"to"`
 	From       *place     `json:"from"`
@@ -58,10 +68,15 @@ type port struct {
 	Degraded []string `json:"degraded,omitempty"`
 	// Drift is the part of the requests that go elsewhere than intended; nil with too few of them.
 	Drift *float64 `json:"drift"`
-	// Targets and History are only in the answer for one service.
+	// The remaining fields are only in the answer for one service.
 	Targets []target             `json:"targets,omitempty"`
 	History []explain.SplitPoint `json:"history,omitempty"`
+	// Explained is the answer of GET /v1/explain. Labels are by exporting cluster, and Notes are whole sentences.
+	Explained *explain.Service `json:"explained,omitempty"`
+	Labels    map[string]label `json:"labels,omitempty"`
+	Notes     []string         `json:"notes,omitempty"`
 
+	key        federation.ServicePort
 	degradedIn []federation.ClusterName
 }
 
@@ -98,6 +113,7 @@ func requestsOf(s table.RequestStats) requests {
 
 type objectives struct {
 	State objectiveState `json:"state"`
+	Label label          `json:"label"`
 	// Availability (0 to 1) and LatencyMS are 0 where nothing is promised.
 	Availability float64 `json:"availability"`
 	LatencyMS    float64 `json:"latencyMs"`
@@ -149,7 +165,7 @@ func (m moment) ports(only *federation.ServiceName) []port {
 func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 	winner, served := d.Winner()
 	p := port{
-		Service: d.Port.Service.String(), Port: d.Port.PortText(), State: routeOK, To: place{winner.Cluster, winner.Region},
+		key: d.Port, Service: d.Port.Service.String(), Port: d.Port.PortText(), State: routeOK, To: place{winner.Cluster, winner.Region},
 		Requests: requestsOf(traffic.Total), Objectives: objectivesOf(d.Objectives, m.Burns[d.Port.Service]),
 	}
 	if got, o := m.Responses[d.Port], &p.Objectives; got.Missed() {
@@ -157,6 +173,7 @@ func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 			o.State = objectiveLate
 		}
 	}
+	p.Objectives.Label = objectiveLabels[p.Objectives.State]
 	if traffic.DriftKnown {
 		p.Drift = &traffic.Drift
 	}
@@ -169,6 +186,14 @@ func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 			p.degradedIn = append(p.degradedIn, c.Cluster)
 		}
 	}
+	direction := routeMoving
+	if m.homes.returns(d) {
+		direction = routeReturning
+	}
+	if d.Moving {
+		p.Progress = new(progress(d))
+		p.Ramp = string(direction) + ": " + federation.WholePercent(*p.Progress)
+	}
 	switch {
 	case !served || winner.Verdict.Kind.Dead() && winner.Via == "":
 		p.State = routeUnserved
@@ -178,8 +203,12 @@ func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 		p.State = routeDegraded
 	case p.From != nil:
 		p.State = routeMoved
+	case direction == routeReturning:
+		p.State = routeReturning
 	case spills(d, winner):
 		p.State = routeSpilling
+	case d.Moving:
+		p.State = routeMoving
 	case d.Advised:
 		p.State = routeAdvised
 	case slices.ContainsFunc(d.Candidates, routing.Candidate.Impaired):
@@ -192,13 +221,64 @@ func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 	if p.Tone != toneGood {
 		p.Finding = why.Finding
 	}
+	p.Label, p.Destination = label{p.Tone, p.stateText()}, destination(d)
+	if p.Headline = "goes to " + p.Destination; p.State == routeUnserved {
+		p.Headline, p.Destination = "has no reachable cluster", "nowhere"
+	}
 	return p
+}
+
+// whole is the sum of a route's shares.
+const whole = 1000
+
+// progress is the part of their final share that the clusters have which gain traffic in a ramp.
+func progress(d routing.Decision) float64 {
+	var has, wants float64
+	for i := range d.Candidates {
+		if c := &d.Candidates[i]; c.Want > c.Share {
+			has, wants = has+float64(c.Share), wants+float64(c.Want)
+		}
+	}
+	if wants == 0 {
+		return 1
+	}
+	return has / wants
+}
+
+// destination names the clusters that get a port's traffic, the best first, with their shares if there are several.
+// The trial calls to a cluster that the gateways have left do not count.
+func destination(d routing.Decision) string {
+	var shares []string
+	for i := range d.Candidates {
+		if c := &d.Candidates[i]; c.In && c.Share > 0 && !c.Left {
+			shares = append(shares, fmt.Sprintf("%s (%s)", c.Cluster, federation.WholePercent(float64(c.Share)/whole)))
+		}
+	}
+	if winner, _ := d.Winner(); len(shares) < 2 {
+		return string(winner.Cluster)
+	}
+	return explain.FewNames(shares)
+}
+
+// searchText has the words of the port's row in a list, and the names of its states.
+func (p *port) searchText() string {
+	words := []string{p.Service + ":" + p.Port, p.Label.Text, p.Destination, p.Why, p.Objectives.Label.Text, string(p.To.Region), string(p.State), string(p.Objectives.State), string(p.Cause)}
+	if p.From != nil {
+		words = append(words, string(p.From.Cluster))
+	}
+	return strings.Join(words, " ")
+}
+
+// matches says whether a text has every word of a filter, in any letter case.
+func matches(text, filter string) bool {
+	text = strings.ToLower(text)
+	return !slices.ContainsFunc(strings.Fields(strings.ToLower(filter)), func(word string) bool { return !strings.Contains(text, word) })
 }
 
 // urgency is 0 for a port that needs no look.
 func (p port) urgency() int {
 	ascending := [...]bool{
-		p.State == routeReduced, p.Cause != "", p.State == routeAdvised, p.State == routeSpilling, p.State == routeMoved,
+		p.State == routeReduced, p.Cause != "", p.State == routeAdvised, p.State == routeSpilling, p.Progress != nil, p.State == routeMoved,
 		p.Objectives.State == objectiveLate, p.Objectives.State == objectiveMissed, p.State == routeDegraded,
 		p.Tone == toneBad, p.State == routeShedding, p.Objectives.State == objectiveBurning, p.State == routeUnserved,
 	}
@@ -212,14 +292,13 @@ func (p port) urgency() int {
 
 // spills reports whether a target is below the spill threshold, and has given up a part of its share.
 func spills(d routing.Decision, c routing.Candidate) bool {
-	const whole = 1000
 	return c.HealthKnown && c.Share < whole && uint64(c.Ready)*whole < uint64(c.Total)*uint64(d.Spill.Threshold)
 }
 
-// denied lists the services whose name contains filter and of which this cluster may call no exporter.
+// denied lists the services whose name matches filter and of which this cluster may call no exporter.
 func (m moment) denied(filter string) (services []string) {
 	for name, exports := range m.Exports {
-		if len(exports) > 0 && len(federation.Callable(exports, m.Self)) == 0 && strings.Contains(name.String(), filter) {
+		if len(exports) > 0 && len(federation.Callable(exports, m.Self)) == 0 && matches(name.String(), filter) {
 			services = append(services, name.String())
 		}
 	}

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,9 +21,14 @@ type timeline struct {
 	revision uint64
 	causes   failoverCauses
 
-	started  bool // the first View of this leader term has been seen
+	// began is when this leader term was first seen, and started says that the store has been read in it.
+	began    time.Time
+	started  bool
 	verdicts map[federation.ClusterName]federation.VerdictKind
-	degraded map[federation.ClusterName]bool
+	outages  episodes
+	degraded episodes
+	faults   map[string]fault // by drill
+	runs     watchedRuns
 	drains   map[federation.PolicyID]federation.Drain
 	rollouts map[federation.PolicyID]rolloutStep
 	holds    federation.Holds
@@ -33,15 +39,23 @@ func (t *timeline) observe(v *reconcile.View, now time.Time) {
 		*t = timeline{revision: t.revision}
 		return
 	}
-	news := append(t.verdictEvents(v), t.degradedEvents(v)...)
+	if t.began.IsZero() {
+		t.began, t.faults = now, map[string]fault{}
+	}
+	t.noteFaults(v, now)
+	if runs := t.runs.next(v, now); !maps.Equal(runs, t.runs) {
+		t.runs = runs
+		t.revision++
+	}
+	news := append(t.verdictEvents(v, now), t.degradedEvents(v, now)...)
 	if v.StoreSynced { // before that, everything that the store holds would look new
 		stored := slices.Concat(t.drainEvents(v), t.rolloutEvents(v), t.holdEvents(v))
 		for i := range stored {
-			stored[i].Earlier = !t.started
+			stored[i].Earlier = !t.started && (stored[i].At.IsZero() || !stored[i].At.Before(t.began))
 		}
 		news, t.started = append(news, stored...), true
 	}
-	if causes, changed := t.causes.next(v); changed {
+	if causes, changed := t.causes.next(v, t.degraded); changed {
 		// The engine dates a failover, and the timeline looks later: no cause may come after its effect.
 		for _, f := range v.Failovers {
 			if _, known := t.causes[f.ID]; !known && f.At.Before(now) {
@@ -55,7 +69,9 @@ func (t *timeline) observe(v *reconcile.View, now time.Time) {
 		return
 	}
 	for i := range news {
-		news[i].At = now
+		if news[i].At.IsZero() || news[i].At.After(now) {
+			news[i].At = now
+		}
 	}
 	all := slices.Concat(t.events, news)
 	t.events = all[max(0, len(all)-maxEvents):]
@@ -63,27 +79,41 @@ func (t *timeline) observe(v *reconcile.View, now time.Time) {
 }
 
 // verdictEvents has one event for the clusters of a region that have changed to the same verdict.
-func (t *timeline) verdictEvents(v *reconcile.View) (out []event) {
+func (t *timeline) verdictEvents(v *reconcile.View, now time.Time) (out []event) {
 	type change struct {
-		region federation.Region
-		kind   federation.VerdictKind
+		region  federation.Region
+		kind    federation.VerdictKind
+		drill   string
+		earlier bool
 	}
-	changed := map[change][]reconcile.MemberView{}
-	next := make(map[federation.ClusterName]federation.VerdictKind, len(v.Members))
+	changed, began := map[change][]reconcile.MemberView{}, map[change]time.Time{}
+	next, outages := make(map[federation.ClusterName]federation.VerdictKind, len(v.Members)), episodes{}
 	for _, m := range v.Members {
 		was, known := t.verdicts[m.Name]
 		if !known && m.Verdict.Kind == federation.Unknown {
 			continue // a new leader has no evidence yet
 		}
 		next[m.Name] = m.Verdict.Kind
-		if m.Verdict.Kind != cmp.Or(was, federation.Reachable) {
-			c := change{m.Region, m.Verdict.Kind}
-			changed[c] = append(changed[c], m)
+		outage, ongoing := t.outages[m.Name]
+		c, at, news := change{region: m.Region, kind: m.Verdict.Kind}, now, m.Verdict.Kind != cmp.Or(was, federation.Reachable)
+		switch {
+		case m.Verdict.Kind == federation.Reachable:
+		case !ongoing || was.Dead() != m.Verdict.Kind.Dead():
+			outage = t.beginOutage(v, &m, known, now)
+			c.earlier, at = outage.earlier, outage.began
+		case t.outlasts(outage):
+			outage.drill, c.earlier, news = "", true, true
+		}
+		if m.Verdict.Kind != federation.Reachable {
+			outages[m.Name] = outage
+		}
+		if c.drill = outage.drill; news {
+			changed[c], began[c] = append(changed[c], m), at
 		}
 	}
-	t.verdicts = next
+	t.verdicts, t.outages = next, outages
 	for c, members := range changed {
-		e := event{Kind: kindCluster, Tone: toneWarn, Title: string(members[0].Name), Detail: members[0].Verdict.Cause}
+		e := event{At: began[c], Earlier: c.earlier, Kind: kindCluster, Tone: toneWarn, Title: string(members[0].Name), Detail: members[0].Verdict.Cause}
 		if len(members) > 1 {
 			e.Title, e.Detail = fmt.Sprintf("%d clusters in %s", len(members), c.region), e.Title+": "+e.Detail
 		}
@@ -93,7 +123,7 @@ func (t *timeline) verdictEvents(v *reconcile.View) (out []event) {
 		} else if c.kind == federation.Reachable {
 			e.Tone = toneGood
 		}
-		out = append(out, e)
+		out = append(out, e.ofDrill(c.drill))
 	}
 	return sortedByTitle(out)
 }
@@ -106,7 +136,11 @@ func (t *timeline) drainEvents(v *reconcile.View) (out []event) {
 		}
 		next[d.ID] = d.Drain
 		if was, held := t.drains[d.ID]; !held || was.Place() != d.Place() {
-			out = append(out, event{Kind: kindDrain, Tone: toneWarn, Title: "Drain of " + d.Place() + " began", Detail: drainDetail(d.Drain)})
+			e := event{Kind: kindDrain, Tone: toneWarn, Title: "Drain of " + d.Place() + " began", Detail: drainDetail(d)}
+			if !t.started {
+				e.At = d.Since
+			}
+			out = append(out, e)
 		}
 	}
 	for id, was := range t.drains {
@@ -118,16 +152,17 @@ func (t *timeline) drainEvents(v *reconcile.View) (out []event) {
 	return sortedByTitle(out)
 }
 
-func drainDetail(d federation.Drain) string {
+// drainDetail says who has asked for a drain, until when, and why.
+func drainDetail(d reconcile.HeldDrain) string {
 	text := "requested in " + string(d.ID.Origin)
 	if d.By != "" {
 		text += " by " + d.By
 	}
-	if d.For > 0 {
-		text += ", for " + d.For.Round(time.Second).String()
+	if !d.Ends.IsZero() {
+		text += ", until " + d.Ends.UTC().Format("2006-01-02 15:04 MST")
 	}
-	if d.Why != "" {
-		text += ": " + d.Why
+	if d.Drain.Why != "" {
+		text += ": " + d.Drain.Why
 	}
 	return text
 }

@@ -8,13 +8,7 @@ export const path = (parts, ...values) => String.raw(parts, ...values.map(encode
 
 export const get = (url) => request(url, { signal: AbortSignal.timeout(queryTimeoutMs) });
 
-export const post = (url, body) =>
-  request(url, {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify(body),
-    signal: AbortSignal.timeout(simulateTimeoutMs),
-  });
+export const post = (url) => request(url, { method: 'POST', signal: AbortSignal.timeout(simulateTimeoutMs) });
 
 async function request(url, options) {
   const response = await fetch(url, options).catch((error) => {

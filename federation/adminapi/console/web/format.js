@@ -36,9 +36,9 @@ export function age(millis) {
 /** Both times are the operator's, so the browser's clock does not matter. */
 export const ago = (time, now) => `${age(Date.parse(now) - Date.parse(time))} ago`;
 
-export const clock = (time) => new Date(time).toLocaleTimeString('en-GB');
+export const clock = (time) => new Date(time).toLocaleTimeString('en-GB', { timeZoneName: 'short' });
 
-export const dateTime = (time) => new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+export const dateTime = (time) => new Date(time).toLocaleString('en-GB', { day: 'numeric', month: 'short', year: 'numeric', hour: '2-digit', minute: '2-digit', timeZoneName: 'short' });
 
 /** names(['a', 'b', 'c', 'd']) is "a, b and 2 more". */
 export function names(all, most = 3) {
@@ -48,5 +48,3 @@ export function names(all, most = 3) {
 
 /** words('NoReadyEndpoints') is "No ready endpoints". */
 export const words = (camelCase) => camelCase.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-
-export const sentence = (text) => text && `${text[0].toUpperCase()}${text.slice(1)}`;

@@ -38,7 +38,8 @@ async function follow() {
       await sleep(retryMs); // the shell tells of the silence
       continue;
     }
-    if (!(viewOf(state.route).loadOnce && state.page.started)) load();
+    // A load that has failed is repeated, so that its notice ends when its cause does.
+    if (!viewOf(state.route).loadOnce || !state.page.started || state.page.error) load();
     draw();
     await sleep(pauseMs);
   }

@@ -1,8 +1,8 @@
 // What surrounds every view: the header, the notices about stale data, and the footer.
 import { el } from './dom.js';
-import { age, sentence } from './format.js';
+import { age } from './format.js';
 import { icon } from './parts/status.js';
-import { command, empty } from './parts/layout.js';
+import { command, empty, withCode } from './parts/layout.js';
 import { currentTheme } from './theme.js';
 import { viewOf } from './views/index.js';
 
@@ -45,7 +45,7 @@ function staleness({ overview, silentMs }) {
   return null;
 }
 
-const notice = (tone, text) => el('p.notice', { class: tone }, icon(tone), text);
+const notice = (tone, text) => el('p.notice', { class: tone }, icon(tone), el('span', withCode(text)));
 
 function header({ overview, toggleTheme }, current, stale) {
   const [tone, word] = stale ? ['bad', 'Stale'] : !overview ? ['none', 'Connecting'] : overview.leading ? ['good', 'Live'] : ['none', 'Not leading'];
@@ -71,7 +71,7 @@ function content({ overview, route, page, reload }) {
   }
   if (!overview.configured) return empty('This cluster is in no federation yet', 'Apply a MeshFederation, or see why the one you have is not ready:', command('kubectl describe meshfederations'));
   if (page.error && !page.data) {
-    return empty('This view could not be loaded', sentence(page.error), el('button.button', { onClick: reload }, 'Try again'));
+    return empty('This view could not be loaded', page.error, el('button.button', { onClick: reload }, 'Try again'));
   }
   try {
     return viewOf(route).render({ overview, route, data: page.data, loading: page.loading, reload });

@@ -1,7 +1,7 @@
 // Services as boxes and their calls as arrows, from left to right or, if that is too wide, from top to bottom. dagre places them.
 import { el } from '../dom.js';
-import { percent, plural, rate, words } from '../format.js';
-import { link } from '../route.js';
+import { percent, plural, rate } from '../format.js';
+import { link, serviceLink } from '../route.js';
 import { icon } from './status.js';
 
 export const otherClients = '(other)';
@@ -9,10 +9,10 @@ export const otherClients = '(other)';
 const nodeHeight = 46;
 const maxWidth = 1560;
 const margins = 80;
+const phoneMargins = 26;
 const maxName = 26;
 // Beyond so many arrows only those that need a look have a label. The table has the others.
 const maxLabels = 14;
-const failingFrom = 0.02;
 
 let dagre;
 let last = {};
@@ -23,19 +23,17 @@ export async function loadLayout() {
 }
 
 const keyOf = ({ from, to }) => `${from} ${to}`;
-const shorten = (text) => (text.length > maxName ? `${text.slice(0, maxName - 1)}…` : text);
+// Long names often differ only at their ends.
+const shorten = (text) => (text.length > maxName ? `${text.slice(0, maxName / 2)}…${text.slice(1 - maxName / 2)}` : text);
 
-export const fails = (edge) => edge.failing >= failingFrom;
-
-function captions({ id, services, cause }) {
+function captions({ id, services, label }) {
   if (id === otherClients) return ['Other clients', 'no exported service'];
   const [namespace, name] = id.split('/');
-  const state = cause && (cause === 'Dependency' ? 'through a dependency' : words(cause).toLowerCase());
-  return name ? [name, state || namespace] : [namespace, plural(services, 'service')];
+  return name ? [name, label?.text ?? namespace] : [namespace, plural(services, 'service')];
 }
 
 function labels(edge, all) {
-  const notes = [fails(edge) && `${percent(edge.failing)} fail`, edge.crossRegion > 0 && `to ${edge.regions.length > 1 ? plural(edge.regions.length, 'region') : shorten(edge.regions[0])}`].filter(Boolean);
+  const notes = [edge.fails && `${percent(edge.failing)} fail`, edge.crossRegion > 0 && `to ${edge.regions.length > 1 ? plural(edge.regions.length, 'region') : shorten(edge.regions[0])}`].filter(Boolean);
   if (all.length > maxLabels && !notes.length) return [];
   const idle = edge.open ? `${edge.open} open` : edge.elsewherePerSecond ? `${rate(edge.elsewherePerSecond)} elsewhere` : 'idle';
   return [edge.perSecond ? rate(edge.perSecond) : idle, ...notes];
@@ -75,7 +73,7 @@ function curve([start, ...rest]) {
 function arrow(edge, { points, x, y }, lines) {
   const [before, tip] = points.slice(-2);
   const angle = (Math.atan2(tip.y - before.y, tip.x - before.x) * 180) / Math.PI;
-  const kinds = [fails(edge) && 'bad', edge.crossRegion > 0 && 'crosses', !edge.perSecond && !edge.open && 'idle'].filter(Boolean).join(' ');
+  const kinds = [edge.fails && 'bad', edge.crossRegion > 0 && 'crosses', !edge.perSecond && !edge.open && 'idle'].filter(Boolean).join(' ');
   return el('g.edge', { key: keyOf(edge), class: kinds },
     el('title', `${edge.from} → ${edge.to}: ${rate(edge.perSecond)}`),
     el('path.line', { d: curve(points), 'stroke-width': Math.min(3.5, 1.25 + 0.6 * Math.log10(1 + edge.perSecond)) }),
@@ -84,9 +82,9 @@ function arrow(edge, { points, x, y }, lines) {
 }
 
 function box(node, { x, y, width }, current) {
-  const tone = node.cause && (node.failing ? 'bad' : 'warn');
+  const tone = node.label?.tone;
   const [name, note] = captions(node);
-  const href = node.id === otherClients ? null : link(['map'], node.services ? { namespace: node.id } : { around: node.id });
+  const href = node.id === otherClients ? null : node.services ? link(['map'], { namespace: node.id }) : serviceLink(node.id);
   const kinds = [tone, node.services && 'group', node.cause === 'Dependency' && 'affected', !href && 'others'].filter(Boolean).join(' ');
   return el('a.node', {
     key: node.id, href, class: kinds, title: node.id, 'data-node': node.id, 'aria-current': node.id === current ? 'true' : null,
@@ -97,7 +95,7 @@ function box(node, { x, y, width }, current) {
 export function graph({ nodes, edges }, current) {
   const placed = layout(nodes, edges);
   const { width, height } = placed.graph();
-  return el('div.scroll', el('div.graph', { style: { width: `${width}px`, height: `${height}px` } },
+  return el('div.scroll', el('div.graph', { class: width > innerWidth - phoneMargins && 'oversize', style: { width: `${width}px`, height: `${height}px` } },
     el('svg', { width, height, 'aria-hidden': true }, edges.map((edge) => arrow(edge, placed.edge(edge.from, edge.to), labels(edge, edges)))),
     nodes.map((node) => box(node, placed.node(node.id), current))));
 }

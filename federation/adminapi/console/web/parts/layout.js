@@ -26,15 +26,18 @@ export const figures = (all) =>
 export const choices = (label, all) =>
   el('nav.choices', { 'aria-label': label }, all.map(({ label, href, current }) => el('a', { href, key: href, 'aria-current': current ? 'true' : null }, label)));
 
-/** Each column is {label, cell(row), numeric}. */
+/** Each column is {label, cell(row), numeric, wide}. On a phone a row is a card, in which the first and the wide cells take a whole line. */
 export function table(columns, rows, key) {
-  const align = ({ numeric }) => numeric && 'numeric';
+  const align = ({ numeric, wide }) => (numeric ? 'numeric' : wide && 'wide');
   return el('div.scroll', el('table.rows',
     el('thead', el('tr', columns.map((column) => el('th', { scope: 'col', class: align(column) }, column.label)))),
-    el('tbody', rows.map((row) => el('tr', { key: key?.(row) }, columns.map((column) => el('td', { class: align(column) }, column.cell(row))))))));
+    el('tbody', rows.map((row) => el('tr', { key: key?.(row) }, columns.map((column) => el('td', { class: align(column), 'data-label': column.label }, column.cell(row))))))));
 }
 
 /** A horizontal bar for a share from 0 to 1. */
 export const bar = (share, kind) => el('span.bar', { class: kind }, el('span', { style: { width: `${Math.min(1, share) * 100}%` } }));
+
+/** A sentence of the operator's, with its `commands` as code. */
+export const withCode = (text = '') => text.split(/`([^`]+)`/).map((piece, i) => (i % 2 ? el('code', piece) : piece));
 
 export const muted = (...text) => el('span.muted', ...text);

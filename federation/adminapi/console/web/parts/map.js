@@ -4,7 +4,7 @@
 import { el } from '../dom.js';
 import { ms, plural, rate } from '../format.js';
 import { link } from '../route.js';
-import { clusterState, icon, isDown, pairStates, regionState, worst } from './status.js';
+import { icon, labelOf } from './status.js';
 
 // Up to maxFanned other regions stand on one side; beyond maxRoomy their cards shrink to one line.
 const maxFanned = 4;
@@ -13,7 +13,9 @@ const maxPips = 12;
 const rowPx = { roomy: 104, compact: 40 };
 const minHeightPx = 400;
 
-export function regionMap({ regions, pairs }) {
+export function regionMap({ regions: plain, pairs: plainPairs, pairLabels }) {
+  const labelled = (pair) => pair && { ...pair, label: labelOf(pairLabels, pair.state) };
+  const [regions, pairs] = [plain.map((region) => ({ ...region, pair: labelled(region.pair) })), plainPairs.map(labelled)];
   const own = regions.find((region) => region.own);
   const others = regions.filter((region) => region !== own);
   const fanned = others.length <= maxFanned;
@@ -51,7 +53,7 @@ function links(nodes, pairs, fanned) {
   return nodes.slice(1).flatMap((b, i) => {
     const ends = [nodes[i].region.name, b.region.name];
     const pair = pairs.find(({ from, to }) => from !== to && ends.includes(from) && ends.includes(to));
-    return pair ? [{ a: nodes[i], b, pair, tone: pairStates[pair.state][0] }] : [];
+    return pair ? [{ a: nodes[i], b, pair, tone: pair.label.tone }] : [];
   });
 }
 
@@ -61,33 +63,32 @@ function flow(hub, node, busiest, compact) {
   const [x1, x2] = [hub.x + (side * hub.width) / 2, node.x - (side * node.width) / 2];
   const middle = (x1 + x2) / 2;
   const d = `M${x1} ${hub.y}C${middle} ${hub.y} ${middle} ${node.y} ${x2} ${node.y}`;
-  const tone = isDown(node.region) ? 'bad' : pairStates[pair?.state ?? 'Unknown'][0];
+  const tone = node.region.down ? 'bad' : pair?.label.tone ?? 'none';
   if (!requests.perSecond || tone === 'bad') return el('path.line', { key: name, class: tone, d });
   const strokeWidth = `${2 + (compact ? 7 : 14) * Math.sqrt(requests.perSecond / busiest)}px`;
   return el('g.flow', { key: name, class: tone }, el('path.band', { d, style: { strokeWidth } }), el('path.dots', { d }));
 }
 
 function label(a, b, pair) {
-  const [tone, word] = pairStates[pair.state];
-  const text = { OK: ms(pair.rttMs), Estimated: `≈ ${ms(pair.rttMs)}`, Slow: `${ms(pair.rttMs)}, slow` }[pair.state] ?? word.toLowerCase();
+  const { tone, text: word } = pair.label;
+  const text = { OK: ms(pair.rttMs), Estimated: `≈ ${ms(pair.rttMs)}`, Slow: `${ms(pair.rttMs)}, slow` }[pair.state] ?? word;
   const style = { left: `${(a.x + b.x) / 2}%`, top: `${(a.y + b.y) / 2}%` };
   return el('a.pair', { class: tone, style, href: link(['latency', pair.from, pair.to]), 'aria-label': `${pair.from} to ${pair.to}: ${text}` }, tone !== 'good' && icon(tone), text);
 }
 
 function card({ region, x, y, width }, compact, labelled) {
   const { name, own, clusters, pair, requests } = region;
-  const [health, healthWord] = regionState(region);
-  const slow = health === 'good' && ['Slow', 'Lossy'].includes(pair?.state);
-  const [tone, word] = slow && !labelled ? pairStates[pair.state] : [health, healthWord];
-  const roundTrip = !labelled && !own && pair?.rttMs && !isDown(region) ? ms(pair.rttMs) : null;
-  const traffic = requests.perSecond ? `${rate(requests.perSecond)} · p99 ${ms(requests.p99Ms)}` : own ? 'no local traffic' : 'no traffic from here';
+  // Where the link has no label of its own, the card of a healthy region shows the link's warning.
+  const { tone, text: word } = !labelled && region.label.tone === 'good' && pair?.label.tone === 'warn' ? pair.label : region.label;
+  const roundTrip = !labelled && !own && pair?.rttMs && !region.down ? ms(pair.rttMs) : null;
+  const traffic = requests.perSecond ? `${rate(requests.perSecond)} · p99 ${ms(requests.p99Ms)}` : own ? 'no local traffic' : 'no traffic from this cluster';
   const attributes = {
     key: name, href: link(['regions', name]), 'data-region': name, class: [tone, own && 'own', compact && 'compact'].filter(Boolean).join(' '),
     title: `${name}: ${word}, ${plural(clusters.length, 'cluster')}, ${traffic}`, style: { left: `${x}%`, top: `${y}%`, width: `${width}%` },
   };
   if (compact) return el('a.region', attributes, el('span.title', icon(tone), el('b', name), el('span.aside', tone === 'good' ? roundTrip : word)));
   return el('a.region', attributes,
-    el('span.title', icon(tone), el('b', name), el('span.aside', own ? 'here' : roundTrip)),
+    el('span.title', icon(tone), el('b', name), el('span.aside', own ? 'this region' : roundTrip)),
     el('span.state', word, pips(clusters)),
     el('span.traffic', { class: requests.perSecond && 'busy' }, traffic));
 }
@@ -97,5 +98,5 @@ function pips(clusters) {
   if (clusters.length === 1) return null;
   const size = Math.ceil(clusters.length / maxPips);
   const groups = Array.from({ length: Math.ceil(clusters.length / size) }, (_, i) => clusters.slice(i * size, (i + 1) * size));
-  return el('span.pips', groups.map((group) => el('i', { class: worst(group.map((cluster) => clusterState(cluster)[0])) })));
+  return el('span.pips', groups.map((group) => el('i', { class: (group.find(({ label }) => label.tone !== 'good') ?? group[0]).label.tone })));
 }

@@ -3,7 +3,7 @@ import { el } from '../dom.js';
 import { ms, percent, rate, unknown } from '../format.js';
 import { serviceLink } from '../route.js';
 import { command, empty, muted, table } from './layout.js';
-import { badge, objectiveStates, portState } from './status.js';
+import { badge } from './status.js';
 
 /** The share of failed requests and, if there are any, of those that access rules have refused. */
 function errorShare({ perSecond, errors, denied }) {
@@ -17,17 +17,15 @@ export const requestColumns = [
   { label: 'p99', numeric: true, cell: ({ requests }) => ms(requests.p99Ms) },
 ];
 
-const columns = [
-  { label: 'Service', cell: ({ service, port }) => el('a.name', { href: serviceLink(service) }, service, muted(`:${port}`)) },
-  { label: 'Route', cell: (port) => badge(portState(port)) },
-  { label: 'Goes to', cell: destination },
-  ...requestColumns,
-  { label: 'Objectives', cell: ({ objectives }) => (objectives.state === 'None' ? muted('None set') : badge(objectiveStates[objectives.state])) },
-];
+export const portName = ({ service, port }) => el('a.name', { href: serviceLink(service) }, service, muted(`:${port}`));
 
-function destination({ state, to, from, why }) {
-  return [state === 'Unserved' ? 'nowhere' : to.cluster, from && muted(` ← ${from.cluster}, ${why}`)];
-}
+const columns = [
+  { label: 'Service', cell: portName },
+  { label: 'State', cell: ({ label }) => badge(label) },
+  { label: 'Goes to', cell: ({ destination, from, why }) => el('span.fold', destination, from && muted(` ← ${from.cluster}, ${why}`)) },
+  ...requestColumns,
+  { label: 'Objectives', cell: ({ objectives }) => badge(objectives.label) },
+];
 
 export const portTable = (ports) => table(columns, ports, ({ service, port }) => `${service}:${port}`);
 

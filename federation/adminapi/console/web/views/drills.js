@@ -1,11 +1,12 @@
 // The drills of the federation, and the report of one's last run.
 import { get, path } from '../api.js';
 import { el } from '../dom.js';
-import { age, ago, count, dateTime, exactPercent, ms, percent, sentence, unknown, words } from '../format.js';
+import { age, ago, count, dateTime, exactPercent, ms, percent, unknown, words } from '../format.js';
 import { bar, choices, command, empty, figures, heading, loading, muted, panel, table } from '../parts/layout.js';
 import { plot } from '../parts/plot.js';
-import { badge, drillState, icon } from '../parts/status.js';
-import { link, serviceLink } from '../route.js';
+import { portName } from '../parts/ports.js';
+import { badge, icon, labelOf } from '../parts/status.js';
+import { link } from '../route.js';
 
 // A report is the policy store's record: durations are nanoseconds, and names are structures.
 const duration = (ns) => ms(ns / 1e6);
@@ -21,20 +22,19 @@ export function render({ overview, data }) {
   if (!data) return loading();
   const { drills, name, report } = data;
   return [
-    drills.length > 1 && choices('Drill', drills.map((drill) => ({ label: [icon(drillState(drill.phase)[0]), drill.name], href: link(['drills', drill.name]), current: drill.name === name }))),
+    drills.length > 1 && choices('Drill', drills.map((drill) => ({ label: [icon(drill.label.tone), drill.name], href: link(['drills', drill.name]), current: drill.name === name }))),
     report ? reportOf(name, report, overview.now) : empty(name ? `The drill ${name} has not run` : 'No drill has run yet',
       'A drill makes a region, a cluster or a link fail on purpose, and measures how long clients notice it.', command('causewayctl drill run -f drill.yaml')),
   ];
 }
 
 function reportOf(name, report, now) {
-  const { spec, phase, message, began, coordinator } = report;
-  const [tone, word] = drillState(phase);
+  const { spec, label, message, began, coordinator } = report;
   const readings = report.readings ?? [];
   return [
     heading({
-      tone, title: `Drill ${name}: ${word.toLowerCase()}`, detail: `${sentence(message)}.`,
-      above: `${spec.checksOnly ? 'Checks of the standbys for' : `${words(spec.fault.kind)} for ${age(spec.duration / 1e6)} in`} ${target(spec.target)} · ${ago(began, now)} · coordinated by ${coordinator}`,
+      tone: label.tone, title: `Drill ${name}: ${label.text.toLowerCase()}`, detail: message,
+      above: `${spec.checksOnly ? 'Checks of the standbys for' : `${words(spec.fault.kind)} for ${age(spec.duration / 1e6)} in`} ${target(spec.target)} · ${dateTime(began)}, ${ago(began, now)} · coordinated by ${coordinator}`,
     }),
     readings.length > 0 && !spec.checksOnly && [
       el('section.panel', results(report, readings)),
@@ -42,15 +42,18 @@ function reportOf(name, report, now) {
         panel({ title: `How long ${report.unit} took`, note: 'Share of them, by the upper end of each bucket' }, histogram(readings)),
         milestones(readings, spec.objectives.recovery)),
       panel({ title: 'Measurements', note: 'Times count from the start of the fault, on each client gateway’s own clock' }, table(readingColumns, readings)),
+      panel({ title: `The drill’s own ${report.unit}`, name: 'probes' }, table(probeColumns, readings)),
     ],
-    report.loads?.length > 0 && panel({ title: 'Clusters that took over' }, table(loadColumns, report.loads)),
-    report.history?.length > 0 && panel({ title: 'Earlier runs' }, table(historyColumns(report.history), report.history)),
+    report.takeovers && panel({ title: 'Clusters that took over' }, table(loadColumns, report.takeovers)),
+    report.answers && panel({ title: 'What real callers got', name: 'responses' }, table(answerColumns, report.answers)),
+    report.checks && panel({ title: 'Checks', name: 'checks' }, table(checkColumns, report.checks)),
+    report.history?.length > 0 && panel({ title: 'Earlier runs' }, table(historyColumns(report), report.history)),
   ];
 }
 
-function target({ region, cluster, gateway, from, to, controlPlane, service }) {
+function target({ region, cluster, zone, gateway, from, to, controlPlane, service }) {
   const place = region ? `region ${region}` : cluster ? `cluster ${cluster}` : `link ${from} → ${to}`;
-  return [place, gateway, controlPlane && words(controlPlane), serviceName(service)].filter(Boolean).join(', ');
+  return [place, zone ? `zone ${zone}` : gateway, controlPlane && words(controlPlane), serviceName(service)].filter(Boolean).join(', ');
 }
 
 function results({ spec: { objectives }, sum, unit }, readings) {
@@ -106,33 +109,55 @@ function histogramChart({ uPlot, color, axis }) {
   };
 }
 
-const serviceCell = ({ service }) => el('a.name', { href: serviceLink(serviceName(service.Service)) }, serviceName(service.Service), muted(`:${service.Port}`));
 const timeColumn = (label, field) => ({ label, numeric: true, cell: (row) => duration(row[field]) });
+const countColumn = (label, field) => ({ label, numeric: true, cell: (row) => count(row[field]) });
+const textColumn = (label, field, wide) => ({ label, wide, cell: (row) => el('span.fold', row[field]) });
+const labelColumn = (label) => ({ label, cell: (row) => badge(row.label) });
+const serviceColumn = { label: 'Service', cell: portName };
+
+const readingNames = [
+  textColumn('Clients in', 'client'),
+  { label: 'Service', cell: ({ service }) => portName({ service: serviceName(service.Service), port: service.Port }) },
+];
 
 const readingColumns = [
-  { label: 'Clients in', cell: ({ client }) => client },
-  { label: 'Service', cell: serviceCell },
+  ...readingNames,
   { label: 'Served by', cell: ({ from, to }) => (from === to ? from : `${from || unknown} → ${to || unknown}`) },
   timeColumn('Detected', 'detected'),
+  timeColumn('Gateway decided', 'decided'),
+  timeColumn('Routes changed', 'active'),
+  timeColumn('First success', 'firstSuccess'),
   timeColumn('Recovered', 'steady'),
   timeColumn('Failback', 'failback'),
-  { label: 'Probes', numeric: true, cell: ({ connections }) => count(connections) },
-  { label: 'Slow', numeric: true, cell: ({ slow }) => count(slow) },
-  { label: 'Failed', numeric: true, cell: ({ failed, failbackFailed }) => count(failed + failbackFailed) },
 ];
 
-const loadColumns = [
-  { label: 'Cluster', cell: ({ cluster }) => cluster },
-  { label: 'Service', cell: serviceCell },
-  { label: 'Peak load', cell: ({ load }) => (load.Known ? badge([load.PerMille > 1000 ? 'bad' : 'good', `${percent(load.PerMille / 1000)} of its capacity`]) : muted('Not known')) },
+const probeColumns = [
+  ...readingNames,
+  countColumn('During the fault', 'connections'),
+  countColumn('Failed', 'failed'),
+  countColumn('Slow', 'slow'),
+  timeColumn('Longest stall', 'stall'),
+  timeColumn('p99 after recovery', 'latency'),
+  countColumn('Failed in the failback', 'failbackFailed'),
 ];
 
-function historyColumns(history) {
+const loadColumns = [textColumn('Cluster', 'cluster'), serviceColumn, labelColumn('Peak load')];
+
+const answerColumns = [
+  { label: 'When', cell: ({ label }) => label.text },
+  textColumn('Clients in', 'client'), serviceColumn, textColumn('Served by', 'cluster'), textColumn('Calls', 'detail', true),
+  { label: 'p50 within', numeric: true, cell: ({ p50Ms }) => ms(p50Ms) },
+  { label: 'p99 within', numeric: true, cell: ({ p99Ms }) => ms(p99Ms) },
+];
+
+const checkColumns = [serviceColumn, labelColumn('Result'), textColumn('Standby', 'cluster'), textColumn('Sent from', 'client'), textColumn('Request', 'request', true), textColumn('Finding', 'detail', true)];
+
+function historyColumns({ history, labels }) {
   const longest = Math.max(1, ...history.map(({ recovery }) => recovery));
   return [
     { label: 'Started', cell: ({ began }) => dateTime(began) },
-    { label: 'Outcome', cell: ({ phase, reason }) => [badge(drillState(phase)), muted(` ${words(reason)}`)] },
-    { label: 'Recovery', cell: ({ recovery }) => el('span.share', bar(recovery / longest, 'actual'), el('b', duration(recovery))) },
+    { label: 'Outcome', cell: ({ phase, reason }) => [badge(labelOf(labels, phase)), muted(` ${words(reason)}`)] },
+    { label: 'Recovery', wide: true, cell: ({ recovery }) => el('span.share', bar(recovery / longest, 'actual'), el('b', duration(recovery))) },
     { label: 'Failed', numeric: true, cell: ({ failed, connections }) => `${count(failed)} of ${count(connections)}` },
   ];
 }

@@ -5,7 +5,7 @@ import { age, ms, number, percent, plural, unknown } from '../format.js';
 import { choices, empty, figures, heading, loading, panel, table } from '../parts/layout.js';
 import { plot } from '../parts/plot.js';
 import { requestColumns } from '../parts/ports.js';
-import { badge, icon, pairStates } from '../parts/status.js';
+import { badge, icon, labelOf } from '../parts/status.js';
 import { link } from '../route.js';
 
 // With more regions the chart no longer fits beside the matrix; a cell has room for one figure only.
@@ -26,6 +26,7 @@ export async function load({ args }, overview) {
   const worst = overview.troubledPairs ? overview.pairs[0] : overview.regions.find(({ own, pair }) => !own && pair)?.pair;
   const [from, to] = args[1] ? args : [worst?.from, worst?.to];
   const [matrix, history] = await Promise.all([get('v1/latency'), from && get(path`v1/latency/history?from=${from}&to=${to}`)]);
+  for (const pair of matrix.pairs) pair.label = labelOf(overview.pairLabels, pair.state);
   return { matrix, history, loadedAt: Date.parse(overview.now) };
 }
 
@@ -42,9 +43,10 @@ export function render({ overview, route, data }) {
     heading({ title: 'Latency between regions', detail: `Round trips of the gateways’ heartbeats. Percentiles cover the last ${age(matrix.windowMs)}.${omitted}` }),
     el('div.latency', { class: matrix.regions.length <= maxBeside ? 'detailed beside' : detailed ? 'detailed' : 'dense' },
       panel({
-        title: 'From row to column', note: detailed ? 'Latest round trip; a stronger shade is longer' : measures[show].unit,
+        name: 'grid', title: 'From row to column', note: detailed ? 'Latest round trip; a stronger shade is longer' : measures[show].unit,
         aside: !detailed && choices('Figure', Object.entries(measures).map(([name, { label }]) => ({ label, href: link(['latency', ...route.args], { show: name }), current: name === show }))),
       }, grid(matrix, selected, detailed, detailed ? 'now' : show), !detailed && key()),
+      pairList(matrix, selected?.from ?? matrix.pairs[0].from),
       selected ? pairPanel(selected, data, detailed ? 230 : 150) : el('section.panel', empty('Choose a pair', 'Its last hour appears here.'))),
     panel({ title: `Requests from ${overview.cluster}`, note: 'By the region that served them, in the last 10 s. Percentiles are estimated from buckets; on TCP and UDP ports they are the time to connect.' },
       served.length
@@ -61,7 +63,7 @@ function grid({ regions, pairs }, selected, detailed, show) {
   const tabStop = selected ?? pairs[0];
   const cell = (pair) => {
     if (!pair) return el('span.cell.absent', el('span.hidden', 'no link'));
-    const [tone, word] = pairStates[pair.state];
+    const { tone, text: word } = pair.label;
     return el('a.cell', {
       class: pair.state.toLowerCase(), href: link(['latency', pair.from, pair.to], { show: !detailed && show }), 'data-pair': `${pair.from} ${pair.to}`,
       style: { '--heat': (measure.value(pair) / largest).toFixed(2) }, tabIndex: pair === tabStop ? 0 : -1, 'aria-current': pair === selected ? 'true' : null,
@@ -76,7 +78,25 @@ function grid({ regions, pairs }, selected, detailed, show) {
     }))));
 }
 
-const key = () => el('p.more.key', badge(['warn', 'Slow, lossy or partly down']), badge(['bad', 'Down']), badge(['none', 'Stale or unknown']), '≈ Estimated');
+/** A phone has no space for the matrix, and shows one of its rows as a list. */
+function pairList({ pairs }, origin) {
+  const rows = Map.groupBy(pairs, ({ from }) => from);
+  return panel({
+    name: 'origin', title: `From ${origin}`,
+    aside: choices('Region to measure from', [...rows].map(([from, row]) => {
+      const { to } = row.find((pair) => pair.to !== from) ?? row[0];
+      return { label: from, href: link(['latency', from, to]), current: from === origin };
+    })),
+  }, table([
+    { label: 'To', cell: ({ from, to }) => el('a.name', { href: link(['latency', from, to]) }, to) },
+    { label: 'State', cell: ({ label }) => badge(label) },
+    { label: 'Round trip', numeric: true, cell: ({ rttMs }) => ms(rttMs) },
+    { label: 'p99', numeric: true, cell: ({ p99Ms }) => ms(p99Ms) },
+  ], rows.get(origin), ({ to }) => to));
+}
+
+const key = () => el('p.more.key',
+  badge({ tone: 'warn', text: 'Slow, lossy or partly down' }), badge({ tone: 'bad', text: 'Down' }), badge({ tone: 'none', text: 'Stale or unknown' }), '≈ Estimated');
 
 function brief(pair, measure) {
   if (['Down', 'Stale', 'Unknown'].includes(pair.state) && measure !== measures.age) return el('span.hidden', pair.state);
@@ -84,7 +104,7 @@ function brief(pair, measure) {
 }
 
 function details(pair) {
-  const [tone, word] = pairStates[pair.state];
+  const { tone, text: word } = pair.label;
   const measured = !['Down', 'Stale', 'Unknown'].includes(pair.state);
   const fact = (label, value) => el('span', el('i', label), ' ', value);
   return [
@@ -111,7 +131,7 @@ function pairPanel(pair, { history, loadedAt }, height) {
   const { points } = history;
   const times = points.map(({ ageMs }) => (loadedAt - ageMs) / 1000);
   const series = [times, points.map(({ down }) => (down ? 1 : null)), points.map(({ p99Ms }) => p99Ms || null), points.map(({ p50Ms }) => p50Ms || null), points.map(({ p50Ms, loss }) => (p50Ms ? loss : null))];
-  return panel({ title: `${pair.from} → ${pair.to}`, name: 'history', note: `${plural(pair.links, 'link')}${pair.linksDown ? `, ${pair.linksDown} down` : ''} · reported ${age(pair.ageMs)} ago`, aside: badge(pairStates[pair.state]) },
+  return panel({ title: `${pair.from} → ${pair.to}`, name: 'history', note: `${plural(pair.links, 'link')}${pair.linksDown ? `, ${pair.linksDown} down` : ''} · reported ${age(pair.ageMs)} ago`, aside: badge(pair.label) },
     figures([
       { label: pair.state === 'Stale' ? 'Last' : 'Now', value: ms(pair.rttMs) },
       { label: 'Usual', value: ms(pair.usualMs) },
@@ -139,7 +159,7 @@ function chart({ uPlot, color, axis }) {
       { ...axis, size: 62, space: 40, values: (_, ticks) => ticks.map((tick) => (tick ? ms(tick) : '0')) },
     ],
     series: [
-      { label: '', value: value((seconds) => time(seconds, 'medium')) },
+      { label: '', value: value((seconds) => time(seconds, 'long')) },
       { label: 'Down', scale: 'down', width: 0, fill: color('bad-line'), paths: uPlot.paths.bars({ size: [1, Infinity], align: 1 }), points: { show: false }, value: value(() => 'yes') },
       { ...line, label: 'p99', stroke: color('muted'), width: 1.25, dash: [4, 3] },
       { ...line, label: 'p50', stroke: color('accent'), width: 2 },

@@ -3,7 +3,7 @@ import { get, path } from '../api.js';
 import { el } from '../dom.js';
 import { ms, percent, plural, rate, unknown } from '../format.js';
 import { cause } from '../parts/cause.js';
-import { fails, graph, loadLayout, otherClients } from '../parts/graph.js';
+import { graph, loadLayout, otherClients } from '../parts/graph.js';
 import { choices, empty, heading, loading, muted, panel, table } from '../parts/layout.js';
 import { badge } from '../parts/status.js';
 import { link, serviceLink } from '../route.js';
@@ -20,7 +20,7 @@ export function render({ overview, route: { query: { namespace, around } }, data
     heading({
       above: around && el('a', { href: serviceLink(around) }, 'Routes of this service'),
       title: around ? `Calls around ${around}` : namespace ? `Calls of the namespace ${namespace}` : 'Who calls whom',
-      detail: `${plural(data.services, 'service')} in ${plural(data.namespaces.length, 'namespace')}. Figures are those of ${overview.cluster} in the last 10 s. Calls that pass no gateway are unseen.`,
+      detail: `${plural(data.services, 'service')} in ${plural(data.namespaces.length, 'namespace')}. Figures are those of ${overview.cluster} in the last 10 s. Only calls through a gateway are seen.`,
     }),
     data.namespaces.length > 1 && choices('Namespace', [
       { label: 'All', href: link(['map']), current: !current },
@@ -28,14 +28,14 @@ export function render({ overview, route: { query: { namespace, around } }, data
     ]),
     cause(data.diagnosis, data.tone),
     data.nodes.length ? [picture(data, around), data.edges.length > 0 && calls(data.edges)] : el('section.panel',
-      empty('No calls are seen here', 'A service appears once it is called through a gateway. Its own calls appear if it is exported.')),
+      empty(`No calls are seen in ${overview.cluster}`, 'A service appears once it is called through a gateway. Its own calls appear if it is exported.')),
   ];
 }
 
 const picture = (data, around) =>
-  panel({ title: 'Map', note: 'Dashed arrows cross regions, red ones fail, and dotted ones have no calls here. Choose a box to see its calls' },
+  panel({ title: 'Map', note: 'Dashed arrows cross regions, red ones fail, and dotted ones have calls only in other clusters. A box opens its service or namespace' },
     graph(data, around),
-    data.omitted > 0 && el('p.more', `Not shown: ${plural(data.omitted, 'arrow')} with fewer calls, or further away. Choose a box to see its own.`),
+    data.omitted > 0 && el('p.more', `Not shown: ${plural(data.omitted, 'arrow')} with fewer calls, or further away. A name in the table below shows its own.`),
     data.partial && el('p.more', 'Some members share only their busiest pairs. Their own consoles have all.'));
 
 const end = (id) => (id === otherClients ? muted('Other clients') : el('a.name', { href: link(['map'], id.includes('/') ? { around: id } : { namespace: id }) }, id));
@@ -44,9 +44,9 @@ const calls = (edges) =>
   panel({ title: 'Calls', name: 'pairs', note: 'On TCP and UDP ports a call is a connection' },
     table([
       { label: 'Caller', cell: ({ from }) => end(from) },
-      { label: 'Calls', cell: ({ to }) => end(to) },
+      { label: 'Calls', wide: true, cell: ({ to }) => end(to) },
       { label: 'Rate', numeric: true, cell: ({ perSecond }) => rate(perSecond) },
-      { label: 'Failing', numeric: true, cell: (edge) => (fails(edge) ? badge(['bad', percent(edge.failing)]) : edge.perSecond ? percent(edge.failing) : unknown) },
+      { label: 'Failing', numeric: true, cell: (edge) => (edge.fails ? badge({ tone: 'bad', text: percent(edge.failing) }) : edge.perSecond ? percent(edge.failing) : unknown) },
       { label: 'Mean time', numeric: true, cell: ({ meanMs }) => ms(meanMs) },
       { label: 'To other regions', cell: ({ crossRegion, regions }) => (crossRegion ? `${percent(crossRegion)} to ${regions.join(', ')}` : unknown) },
       { label: 'In other clusters', numeric: true, cell: ({ elsewherePerSecond }) => rate(elsewherePerSecond) },

@@ -1,24 +1,23 @@
 // One service: where its traffic goes, intended beside actual, and each rule behind that.
 import { get, path } from '../api.js';
 import { el } from '../dom.js';
-import { age, count, exactPercent, ms, number, percent, plural, rate, sentence, unknown, words } from '../format.js';
+import { age, count, exactPercent, ms, number, percent, plural, rate, unknown } from '../format.js';
 import { cause, split } from '../parts/cause.js';
-import { bar, command, empty, figures, heading, loading, muted, panel, table } from '../parts/layout.js';
+import { bar, command, empty, figures, heading, loading, muted, panel, table, withCode } from '../parts/layout.js';
 import { requestColumns } from '../parts/ports.js';
-import { badge, icon, objectiveStates } from '../parts/status.js';
+import { badge, icon, labelOf } from '../parts/status.js';
 import { link, serviceLink } from '../route.js';
 
 // A service that all clusters export has hundreds of candidates.
 const maxCandidates = 24;
-const maxDegraded = 3;
 const noRequests = { perSecond: 0 };
 
 export async function load({ args: [namespace, name] }) {
   const ports = await get(path`api/services/${namespace}/${name}`);
-  const explained = get(path`v1/explain?service=${`${namespace}/${name}`}`);
+  if (ports.length) return { ports };
   // Without an import the operator may still know that access is denied, or may not know the name at all.
-  if (ports.length) return { ports, decisions: await explained };
-  return { ports, decisions: await explained.catch(() => []), absent: await get(path`v1/import?service=${`${namespace}/${name}`}`).catch(() => ({})) };
+  const service = `${namespace}/${name}`;
+  return { ports, decisions: await get(path`v1/explain?service=${service}`).catch(() => []), absent: await get(path`v1/import?service=${service}`).catch(() => ({})) };
 }
 
 export function render({ overview, route: { args }, data }) {
@@ -26,11 +25,11 @@ export function render({ overview, route: { args }, data }) {
   if (!data.ports.length) {
     const denied = data.decisions.find(({ accessDenied }) => accessDenied);
     if (denied) return accessDenied(denied);
-    const why = [data.absent.finding, data.absent.next, 'To see the imports:'].filter(Boolean).join(' ').replaceAll('`', '"');
-    return empty(`${args.join('/')} has no route in ${overview.cluster}`, why, command('kubectl get serviceimports -A'));
+    const why = [data.absent.finding, data.absent.next, 'To see the imports:'].filter(Boolean).join(' ');
+    return empty(`${args.join('/')} has no route in ${overview.cluster}`, withCode(why), command('kubectl get serviceimports -A'));
   }
   return data.ports.map((port) => {
-    const decision = data.decisions.find((one) => port.port === (one.protocol ? `${one.port}/${one.protocol}` : String(one.port)));
+    const decision = port.explained;
     return decision && el('article.port', { key: `${port.service}:${port.port}` }, summary(port, decision), split(port, decision.diagnosis), httpRules(decision), targets(port, decision), reasons(port, decision));
   });
 }
@@ -43,74 +42,46 @@ function accessDenied({ service, from, candidates }) {
 }
 
 function summary(port, decision) {
-  const { service, state, to, from, why, requests, objectives, drift } = port;
-  const [tone, word] = objectiveStates[objectives.state];
+  const { service, headline, ramp, notes, requests, objectives, drift } = port;
   const promised = [objectives.availability && `${exactPercent(objectives.availability)} served`, objectives.latencyMs && `p99 ≤ ${ms(objectives.latencyMs)}`].filter(Boolean).join(', ');
-  const notes = [
-    objectives.late && `${exactPercent(Math.round(1000 * objectives.late) / 1000)} of recent responses took longer than ${ms(objectives.latencyMs)}.`,
-    from && `It has left ${from.cluster}: ${why}.`,
-    ...decision.candidates.filter(({ degraded }) => degraded).slice(0, maxDegraded).map((candidate) => degradedNote(candidate, decision)),
-    state === 'Spilling' && `Too few endpoints are ready in ${to.cluster}, so a part goes elsewhere.`,
-    decision.shed && `${percent(decision.shed)} of new connections are refused for want of capacity.`,
-    decision.moving && 'Shares are on their way to what the rules want.',
-    decision.advised && 'Traffic would move, but the policy’s mode is Advise.',
-    decision.dwellLeftMs && `Traffic begins to return in ${Math.ceil(decision.dwellLeftMs / 1000)} s.`,
-    ...decision.candidates.filter(({ held }) => held).map(({ cluster }) => `${cluster} is held until “causewayctl failback ${service}”.`),
-    `Rule: ${[decision.rule, decision.entry].filter(Boolean).join(' ')}.`,
-  ];
   return [
     heading({
       above: el('a', { href: '#/services' }, 'Services'), tone: port.tone,
-      title: [service, muted(`:${port.port}`), state === 'Unserved' ? ' has no reachable cluster' : ` goes to ${to.cluster}`],
+      title: [service, muted(`:${port.port}`), ` ${headline}`], detail: ramp,
       aside: el('a.button', { href: link(['map'], { around: service }) }, 'Map of its calls'),
     }),
     cause(decision.diagnosis, port.tone),
-    el('p.notes', notes.filter(Boolean).join(' ')),
+    el('p.notes', withCode(notes.join(' '))),
     el('section.panel', figures([
       { label: 'Requests', value: rate(requests.perSecond), note: `from ${decision.from}, last 10 s` },
       { label: 'Errors', value: requests.perSecond ? percent(requests.errors) : unknown, note: statusClasses(requests) },
-      requests.left > 0 && { label: 'Left', value: count(requests.left), note: 'callers, before an answer' },
+      requests.left > 0 && { label: 'Cancelled', value: count(requests.left), note: 'by callers, before a response' },
       requests.denied > 0 && { label: 'Denied', value: percent(requests.denied), note: 'by an AccessPolicy' },
       { label: 'p99', value: ms(requests.p99Ms), note: `p50 ${ms(requests.p50Ms)}` },
       { label: 'Drift', value: drift === null ? unknown : percent(drift), note: 'goes elsewhere than intended' },
-      { label: 'Objectives', value: word, tone, note: promised },
-      tone !== 'none' && { label: 'Budget burn', value: `${number(objectives.burn5m)}×`, note: `in 5 min; ${number(objectives.burn1h)}× in 1 h` },
+      { label: 'Objectives', value: objectives.label.text, tone: objectives.label.tone, note: promised },
+      objectives.label.tone !== 'none' && { label: 'Budget burn', value: `${number(objectives.burn5m)}×`, note: `in 5 min; ${number(objectives.burn1h)}× in 1 h` },
     ])),
   ];
-}
-
-function degradedNote({ cluster, share, want, degraded: { evidence, moved } }, { staysBecause }) {
-  const outcome = moved && (share || want) ? `; ${percent(moved)} of its traffic has moved` : share && staysBecause ? `; traffic stays because of ${staysBecause}` : '';
-  return `${cluster} is degraded: ${evidence}${outcome}.`;
 }
 
 function httpRules({ httpRules: rules }) {
   if (!rules) return null;
   const shares = (backends = []) => backends.filter(({ share }) => share).map(({ backend, share, invalid }) => (invalid
-    ? el('span.wrap', badge(['bad', `${percent(share)} get status 500`]), el('span.instead', invalid))
+    ? el('span.wrap', badge({ tone: 'bad', text: `${percent(share)} get status 500` }), el('span.instead', invalid))
     : el('span.wrap', el('a.name', { href: serviceLink(backend.split(':')[0]) }, backend), muted(` ${percent(share)} `))));
   const action = ({ invalid, redirect, backends }) => {
     if (redirect) return `A redirect with status ${redirect}`;
     const targets = invalid ? [] : shares(backends);
-    return targets.length ? targets : el('span.wrap', badge(['bad', 'Status 500']), el('span.instead', invalid ?? 'No backend has a weight'));
+    return targets.length ? targets : el('span.wrap', badge({ tone: 'bad', text: 'Status 500' }), el('span.instead', invalid ?? 'No backend has a weight'));
   };
   return panel({ title: 'Routes', name: 'routes', note: 'The first rule that matches picks an import. All else on this page is about this import alone' },
     table([
       { label: 'Rule', cell: ({ name }) => name },
-      { label: 'Matches', cell: ({ match }) => el('span.wrap', sentence(match)) },
-      { label: 'Goes to', cell: action },
-      { label: 'Copies', cell: ({ mirrors }) => shares(mirrors) },
+      { label: 'Matches', wide: true, cell: ({ match }) => el('span.wrap', match) },
+      { label: 'Goes to', wide: true, cell: action },
+      { label: 'Copies', wide: true, cell: ({ mirrors }) => shares(mirrors) },
     ], rules.map((rule, place) => ({ ...rule, place })), ({ place }) => String(place)));
-}
-
-/** A cluster's fault has the tone of the port, so that the page shows one severity. */
-function candidateState({ share, reason, via }, port) {
-  const tone = port.tone === 'good' ? 'info' : port.tone;
-  if (reason === 'Relayed') return [tone, `${share ? 'Serving' : 'Standing by'} via ${via}`];
-  if (reason === 'Healthy') return share ? ['good', 'Serving'] : ['none', 'Standing by'];
-  if (reason === 'HealthUnknown') return ['none', 'Health unknown'];
-  const word = { PathDead: 'Unreachable' }[reason] ?? words(reason);
-  return [['AccessDenied', 'Forbidden', 'NotActive', 'TooFar', 'Unlisted'].includes(reason) ? 'info' : tone, word];
 }
 
 function targets(port, { candidates }) {
@@ -120,8 +91,8 @@ function targets(port, { candidates }) {
   return panel({ title: 'Where it goes', name: 'targets', note: 'Exporting clusters, the largest share first' },
     table([
       { label: 'Cluster', cell: ({ cluster, region }) => el('a.name', { href: link(['regions', region]) }, cluster) },
-      { label: 'State', cell: (row) => badge(candidateState(row, port)) },
-      { label: 'Share', cell: ({ intended, actual }) => [share('intended', intended), share('actual', port.requests.perSecond ? actual : null)] },
+      { label: 'State', cell: ({ cluster }) => badge(labelOf(port.labels, cluster)) },
+      { label: 'Share', wide: true, cell: ({ intended, actual }) => [share('intended', intended), share('actual', port.requests.perSecond ? actual : null)] },
       { label: 'Ready', numeric: true, cell: ({ healthKnown, ready, total }) => (healthKnown ? `${ready} of ${total}` : unknown) },
       { label: 'Round trip', numeric: true, cell: ({ rttMs }) => ms(rttMs) },
       ...requestColumns,
@@ -137,18 +108,21 @@ function reasons(port, { candidates }) {
       const steps = candidate.steps ?? [];
       const decisive = steps.find(({ outcome }) => outcome !== 'passed') ?? steps.find(({ rule }) => rule === 'spill');
       const open = candidate.cluster === (port.from ?? port.to).cluster;
-      const [tone] = candidateState(candidate, port);
+      const { tone } = labelOf(port.labels, candidate.cluster);
       return el('details', { key: candidate.cluster, open },
-        el('summary', icon(tone), el('b', candidate.cluster), muted(sentence(decisive?.value))),
+        el('summary', icon(tone), el('b', candidate.cluster), muted(withCode(decisive?.value))),
         table(stepColumns(tone), steps, ({ rule }) => rule));
     }));
 }
 
+/** Only for the operator's fixed words. Its sentences may begin with a name, which keeps its case. */
+const capital = (word) => word.replace(/^./, (letter) => letter.toUpperCase());
+
 const stepColumns = (tone) => [
-  { label: 'Rule', cell: ({ rule }) => sentence(rule) },
-  { label: 'Outcome', cell: ({ outcome }) => badge([outcome === 'passed' ? 'good' : tone, sentence(outcome)]) },
-  { label: 'What it saw', cell: ({ value, instead }) => el('span.wrap', value, instead && el('span.instead', `Changes when ${instead}`)) },
-  { label: 'Source', cell: ({ origin }) => muted(origin) },
+  { label: 'Rule', cell: ({ rule }) => capital(rule) },
+  { label: 'Outcome', cell: ({ outcome }) => badge({ tone: outcome === 'passed' ? 'good' : tone, text: capital(outcome) }) },
+  { label: 'What it saw', wide: true, cell: ({ value, instead }) => el('span.wrap', withCode(value), instead && el('span.instead', 'Changes when ', withCode(instead))) },
+  { label: 'Source', cell: ({ origin }) => el('span.fold', muted(origin)) },
   { label: 'Age', numeric: true, cell: ({ ageMs }) => muted(ageMs === null ? '' : age(ageMs)) },
 ];
 

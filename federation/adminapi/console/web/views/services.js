@@ -14,7 +14,7 @@ export function render({ overview, route: { query: { filter = '' } }, data }) {
       title: 'Services',
       detail: `${plural(overview.services.total, 'service')} imported in ${overview.cluster}, the most urgent first. Figures cover the last 10 s.`,
       aside: el('input.search', {
-        type: 'search', placeholder: 'Filter by name, target or state', 'aria-label': 'Filter services', maxLength: 200,
+        type: 'search', placeholder: 'Filter by name, cluster or state', 'aria-label': 'Filter services', maxLength: 200,
         // The URL has the text at once; the route follows it a moment later.
         value: new URLSearchParams(location.hash.split('?')[1]).get('filter') ?? '',
         onInput: ({ target }) => location.replace(link(['services'], { filter: target.value })),
@@ -32,6 +32,6 @@ const denied = (services, cluster) =>
 function list(data, filter) {
   if (!data) return loading();
   const { matches, ports } = data;
-  if (!matches) return filter ? empty(`No service matches “${filter}”`, null, el('a.button', { href: '#/services' }, 'Show all')) : noServices();
+  if (!matches) return filter.trim() ? empty(`No service matches “${filter.trim()}”`, null, el('a.button', { href: '#/services' }, 'Show all')) : noServices();
   return [portTable(ports), matches > ports.length && el('p.more', `The first ${ports.length} of ${count(matches)} ports. Use the filter to find the others.`)];
 }
