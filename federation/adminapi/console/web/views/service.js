@@ -78,7 +78,7 @@ function httpRules({ httpRules: rules }) {
   return panel({ title: 'Routes', name: 'routes', note: 'The first rule that matches picks an import. All else on this page is about this import alone' },
     table([
       { label: 'Rule', cell: ({ name }) => name },
-      { label: 'Matches', wide: true, cell: ({ match }) => el('span.wrap', match) },
+      { label: 'Matches', wide: true, cell: ({ match }) => el('span.wrap', capital(match)) },
       { label: 'Goes to', wide: true, cell: action },
       { label: 'Copies', wide: true, cell: ({ mirrors }) => shares(mirrors) },
     ], rules.map((rule, place) => ({ ...rule, place })), ({ place }) => String(place)));
@@ -115,7 +115,7 @@ function reasons(port, { candidates }) {
     }));
 }
 
-/** Only for the operator's fixed words. Its sentences may begin with a name, which keeps its case. */
+/** Only for texts that begin with a fixed word. Others may begin with a name, which keeps its case. */
 const capital = (word) => word.replace(/^./, (letter) => letter.toUpperCase());
 
 const stepColumns = (tone) => [
