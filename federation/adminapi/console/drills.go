@@ -79,7 +79,9 @@ func reportOf(run federation.DrillRun) *drillReport {
 	for _, r := range run.Readings {
 		for _, c := range r.Checks {
 			one := row(r.Client, r.Service, c.Cluster, checkLabel(c))
-			one.Request, one.Detail = c.Check, strings.TrimSuffix(fmt.Sprintf("%d of %d failed: %s", c.Failed, c.Sent, c.Finding), ": ")
+			if one.Request, one.Detail = c.Check, c.Finding; c.Sent > 0 {
+				one.Detail = strings.TrimSuffix(fmt.Sprintf("%d of %d failed: %s", c.Failed, c.Sent, c.Finding), ": ")
+			}
 			out.Checks = append(out.Checks, one)
 		}
 	}

@@ -104,6 +104,21 @@ func TestTheTimelineIsBounded(t *testing.T) {
 	}
 }
 
+func TestAReportHasTheCallersAnswersInTheOrderOfTime(t *testing.T) {
+	report := reportOf(federation.DrillRun{Readings: []federation.DrillReading{{
+		Answers: []federation.DrillAnswers{{Phase: federation.DrillRestoring}, {Phase: federation.DrillBaseline}, {Phase: federation.DrillInjected, Counts: federation.AnswerCounts{7}}},
+		Checks:  []federation.StandbyCheck{{Sent: 3, Failed: 3, Finding: "status 500"}, {Finding: "it has no check"}},
+	}}})
+	var got []string
+	for _, row := range slices.Concat(report.Answers, report.Checks) {
+		got = append(got, row.Label.Text+"/"+row.Detail)
+	}
+	want := []string{"Before the fault/", "During the fault/2xx: 7", "After the fault/", "Failed/3 of 3 failed: status 500", "Not checked/it has no check"}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestDrillsShowEachRunOnceAndNoUnprovenTime(t *testing.T) {
 	r, now := newRig(), time.Now()
 	r.change(func(v *reconcile.View) {

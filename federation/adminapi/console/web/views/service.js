@@ -116,7 +116,7 @@ function reasons(port, { candidates }) {
 }
 
 /** Only for texts that begin with a fixed word. Others may begin with a name, which keeps its case. */
-const capital = (word) => word.replace(/^./, (letter) => letter.toUpperCase());
+const capital = (word) => word.replace(/^[a-z](?![A-Z])/, (letter) => letter.toUpperCase());
 
 const stepColumns = (tone) => [
   { label: 'Rule', cell: ({ rule }) => capital(rule) },
