@@ -146,7 +146,7 @@ func TestPlanIsTriedByTheAPIServerAndWritesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if tried[0].Namespace != "shop" || tried[0].Spec.OnPartition != api.PartitionDemote || tried[0].Generation != 1 {
+	if tried[0].Namespace != "shop" || tried[0].Spec.TargetRefs[0].Kind != "ServiceImport" || tried[0].Generation != 1 {
 		t.Errorf("not as the API server would store it: %+v", tried[0])
 	}
 	if tried[1].Generation != 2 || len(tried[1].Spec.Regions) != 2 {
@@ -259,7 +259,7 @@ func TestPlanListsEachShiftOfAnEvacuation(t *testing.T) {
 		"wave 1: us-west",
 		"wave 2: WARNING: selects no cluster",
 		"wave 3, all remaining clusters: eu-west, us-east",
-		"loses shop/checkout to the older policy eu-west:shop/first (order 3), and changes nothing for it",
+		"loses shop/checkout to the older policy eu-west:shop/first (order 3)",
 		`! REFUSED policy us-east:shop/typo: region "us-esat" belongs to no member`,
 		"~ shop/checkout:80 from eu-west: us-east -> us-west (100 % of new connections)",
 		"order before: us-east (weight 2), us-west (weight 2)",

@@ -16,8 +16,8 @@ import (
 // maxBurningNamed is how many pairs of service and calling cluster the condition names.
 const maxBurningNamed = 5
 
-// warnBurning keeps the condition WithinErrorBudget while any member's callers burn the error budget of a service that the
-// policy decides. The message has no figures, so it is written only when a burn begins or ends.
+// warnBurning keeps the condition WithinErrorBudget while any member's callers burn the error budget of a service that has an
+// objective from the policy. The message has no figures, so it is written only when a burn begins or ends.
 func warnBurning(view *reconcile.View, policy *api.RoutingPolicy) {
 	var burning []string
 	for caller := range view.Presence {
@@ -26,7 +26,10 @@ func warnBurning(view *reconcile.View, policy *api.RoutingPolicy) {
 				continue
 			}
 			// The origin is left out of the comparison, so that a copy in another cluster reports the same.
-			if p := routing.Rule(view.InForce(), calls.Service, view.Exports[calls.Service]).Policy; p != nil && p.ID.Namespace == policy.Namespace && p.ID.Name == policy.Name {
+			ours := func(p *federation.Policy) bool {
+				return p != nil && p.ID.Namespace == policy.Namespace && p.ID.Name == policy.Name
+			}
+			if r := routing.Rule(view.InForce(), calls.Service, view.Exports[calls.Service]); ours(r.From(federation.SettingAvailability)) || ours(r.From(federation.SettingLatencyP99)) {
 				burning = append(burning, fmt.Sprintf("%s from %s", calls.Service, caller))
 			}
 		}
