@@ -253,6 +253,10 @@ databases-test: preflight ## the health checks against real PostgreSQL, MySQL an
 	@go test -c -tags databases -o "$(BIN)/databases.test" ./gateway/pods/healthcheck
 	@cd gateway/pods/healthcheck && unshare --map-root-user --net --mount sh -ec 'ip link set lo up; ip address add 192.0.2.1 dev lo; "$$0" -test.v -test.run Real' "$(BIN)/databases.test"
 
+.PHONY: suites
+suites: ## print the command that runs the suites which the change since BASE= needs
+	@more=$$(hack/suites.sh touched '$(BASE)') && echo make test-all SUITES=\'test lint verify stress $$more\'
+
 .PHONY: test-all
 test-all: ## every suite of hack/suites, which says what each needs and costs; takes hours; SUITES= selects, and RESUME=1 leaves out those that have passed
 	@hack/test-all.sh $(SUITES)

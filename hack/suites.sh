@@ -3,6 +3,7 @@
 #   hack/suites.sh rows [TIERS [SUITES]]   the suites' lines
 #   hack/suites.sh skip SUITES             for `go test -skip`: the tests that are listed under them
 #   hack/suites.sh run SUITES              for `go test -run`: those tests whole, because their parts build on each other
+#   hack/suites.sh touched COMMIT          the suites and targets that the changes since a commit need
 set -euo pipefail
 table=$(dirname "${BASH_SOURCE[0]}")/suites
 
@@ -10,9 +11,14 @@ tests() { awk -v suites="^($1)\$" '/^[a-z]/ { on = $1 ~ suites } on && /^ +Test/
 # A dot stands for each character that a shell or a regular expression would interpret.
 expression() { sed 's|[^[:alnum:]_/-]|.|g; s|/|$/^|g; s|.*|^&$|' | paste -sd '|'; }
 
+changed() { { git diff --name-only --no-renames "$1" -- && git ls-files --others --exclude-standard; } | awk '/^(e2e|hack)\// || !/_test[.]go$|\/testdata\//'; }
+needed() { awk 'NR == FNR { if ($1 == ">") rules[++n] = $0; next }
+  { for (r = 1; r <= n; r++) { words = split(rules[r], word); if ($0 ~ "^(" word[2] ")") for (w = 3; w <= words; w++) print word[w] } }' "$table" -; }
+
 case ${1:-} in
   rows) awk -v tiers="^(${2:-.*})\$" -v suites="^(${3:-.*})\$" '/^[a-z]/ && $1 ~ suites && $2 ~ tiers' "$table" ;;
   skip) tests "$2" | expression ;;
   run) tests "$2" | cut -d / -f 1 | uniq | expression ;;
-  *) echo "hack/suites.sh: give rows, skip or run" >&2; exit 2 ;;
+  touched) changed "$2" | needed | sort -u ;;
+  *) echo "hack/suites.sh: give rows, skip, run or touched" >&2; exit 2 ;;
 esac

@@ -130,3 +130,29 @@ func TestTheTimesIncludeChildrenAndSignalsReachTheBinary(t *testing.T) {
 		t.Errorf("a child's second of CPU time is missing from %q", times)
 	}
 }
+
+func TestAChangeNamesItsSuites(t *testing.T) {
+	s := newShell(t)
+	s.write("hack/suites", "one long 1 - first\n> a/|b/x  one race\n> a/deep/  race fuzz\n> c/  docs\n")
+	s.write("a/old.go", "package a")
+	s.succeeds("cp $REPO/hack/suites.sh hack && git init --quiet && " + commitAll)
+	for _, step := range []struct{ change, want string }{
+		{"true", ""},
+		{"touch a/new_test.go && mkdir -p x/c && touch x/c/y", ""},
+		{"mkdir c && git mv a/old.go c", "docs one race"},
+		{"mkdir -p a/deep && touch a/deep/new.go", "docs fuzz one race"},
+	} {
+		if got := strings.Join(strings.Fields(s.succeeds(step.change+" && hack/suites.sh touched HEAD")), " "); got != step.want {
+			t.Errorf("after `%s`: %q, want %q", step.change, got, step.want)
+		}
+	}
+	s.fails("hack/suites.sh touched misspelt")
+}
+
+func TestEveryRuleForAChangeHasAPathAndItsSuites(t *testing.T) {
+	newShell(t).succeeds(`cd $REPO; paths=$(find . -path ./bin -prune -o -path ./out -prune -o -path ./.git -prune -o -type f -printf '%P\n')
+		grep '^>' hack/suites | while read -r _ pattern names; do
+			grep -qE "^($pattern)" <<<"$paths" || { echo "no file matches $pattern"; exit 1; }
+			for name in $names; do grep -qE "^$name[ :]" hack/suites Makefile hack/bench.mk || { echo "no suite or target $name"; exit 1; }; done
+		done`)
+}
