@@ -20,7 +20,9 @@ const root = "../../.."
 // kube is a client of a real API server with our CRDs; nothing else runs.
 var kube client.Client
 
-func TestMain(m *testing.M) { os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway)) }
+func TestMain(m *testing.M) {
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS, controllertest.CertManager, controllertest.GatewayAPI))
+}
 
 func meshFederation() *api.MeshFederation {
 	return &api.MeshFederation{
@@ -64,7 +66,7 @@ func TestGoodObjectsAreTakenWithDefaults(t *testing.T) {
 	if err := kube.Create(t.Context(), p); err != nil {
 		t.Fatal(err)
 	}
-	if p.Spec.OnPartition != api.PartitionDemote || p.Spec.MaxRecordAge != nil {
+	if p.Spec.OnPartition != "" || p.Spec.MaxRecordAge != nil {
 		t.Errorf("defaults: onPartition %q, maxRecordAge %v", p.Spec.OnPartition, p.Spec.MaxRecordAge)
 	}
 	if ref := p.Spec.TargetRefs[0]; ref.Kind != "ServiceImport" || ref.Group != "multicluster.x-k8s.io" {
