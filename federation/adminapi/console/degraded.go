@@ -16,7 +16,7 @@ type degradedCluster struct {
 	services []string
 	// port is the first of them by name, and evidence is that port's.
 	port     federation.ServicePort
-	evidence federation.Degradation
+	evidence string
 }
 
 func (c degradedCluster) String() string {
@@ -36,7 +36,7 @@ func degradedClusters(v *reconcile.View) map[federation.ClusterName]degradedClus
 	for port, c := range v.Degraded() {
 		one, known := out[c.Cluster]
 		if !known {
-			one.port, one.evidence = port, c.Degraded
+			one.port, one.evidence = port, c.Degraded.Describe(c.Cluster)
 		}
 		one.services = append(one.services, port.Service.String())
 		out[c.Cluster] = one

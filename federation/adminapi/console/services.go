@@ -182,7 +182,7 @@ func (m moment) port(d routing.Decision, traffic reconcile.PortTraffic) port {
 	}
 	for i := range d.Candidates {
 		if c := &d.Candidates[i]; !c.Degraded.IsZero() {
-			p.Degraded = append(p.Degraded, fmt.Sprintf("%s: %s", c.Cluster, c.Degraded))
+			p.Degraded = append(p.Degraded, fmt.Sprintf("%s: %s", c.Cluster, c.Degraded.Describe(c.Cluster)))
 			p.degradedIn = append(p.degradedIn, c.Cluster)
 		}
 	}
