@@ -1,7 +1,9 @@
 package policystore
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
@@ -14,10 +16,12 @@ type SavedCopy struct {
 	// Members are the clusters that were registered then, and Gateways their addresses.
 	Members  []federation.ClusterName
 	Gateways map[federation.ClusterName][]federation.GatewayAddress
-	// Exports are by service.
+	// Exports are by service, the oldest first.
 	Exports map[federation.ServiceName][]federation.Export
 	// Policies include heirs' copies, and lack what was revoked. After MarkAsBackup, they are as a client will load them.
 	Policies []federation.Policy
+	// Rollouts are the records of those policies that have one.
+	Rollouts map[federation.PolicyID]federation.Rollout
 }
 
 // ReadSavedCopy describes what a Memory has recalled.
@@ -40,8 +44,14 @@ func ReadSavedCopy(data []byte) (SavedCopy, error) {
 			out.Members, out.Gateways[at.Cluster] = append(out.Members, at.Cluster), member.Gateways
 		}
 	}
+	for _, all := range out.Exports {
+		slices.SortStableFunc(all, func(a, b federation.Export) int { return cmp.Compare(a.Order, b.Order) })
+	}
+	out.Rollouts = map[federation.PolicyID]federation.Rollout{}
 	for _, p := range savedPolicies(&v) {
-		out.Policies = append(out.Policies, p.Policy)
+		if out.Policies = append(out.Policies, p.Policy); p.record != nil {
+			out.Rollouts[p.ID] = *p.record
+		}
 	}
 	return out, nil
 }
