@@ -23,6 +23,7 @@ const (
 	SettingMaxAddedLatency Setting = "maxAddedLatency"
 	SettingThreshold       Setting = "spill.threshold"
 	SettingFloor           Setting = "spill.floor"
+	SettingDegraded        Setting = "degraded"
 	SettingAvailability    Setting = "objectives.availability"
 	SettingLatencyP99      Setting = "objectives.latencyP99"
 	SettingFailureCodes    Setting = "failureCodes"

@@ -22,8 +22,8 @@ import (
 type inheritance struct {
 	// gains has a phrase for each service.
 	gains []string
-	// reset are the settings that the policy has to reset, and remove those that a narrower residency policy has to drop.
-	reset, remove []string
+	// reset are the settings that the policy has to reset, and edits the other changes that keep today's settings.
+	reset, edits []string
 }
 
 // inheritedSettings finds the services that will take a setting from another policy than the one that they follow today.
@@ -36,26 +36,58 @@ func inheritedSettings(ctx context.Context, kube client.Reader, self federation.
 	for i := range list.Items {
 		objects[federation.PolicyID{Origin: self, Namespace: list.Items[i].Namespace, Name: list.Items[i].Name}] = &list.Items[i]
 	}
-	policies := republished(saved.Policies, objects)
-	overlaps := routing.NewOverlaps(policies, saved.Exports)
-	for _, p := range policies {
-		var found inheritance
-		others, exports := overlaps.Of(p)
-		for service, ruling := range routing.Rulings(p, others, exports) {
-			if formerDecider(ruling) == p {
-				found.add(service, p, ruling)
-			}
-		}
-		if len(found.gains) == 0 {
+	newest := republished(saved.Policies, objects)
+	earlier := stillInForce(newest, saved.Rollouts)
+	now, before := inheritances(newest, saved.Exports), inheritances(earlier, saved.Exports)
+	for i, p := range newest {
+		found := cmp.Or(now[i], before[i])
+		if found == nil {
 			continue
 		}
 		change, err := found.change(p, objects[p.ID])
 		if err != nil {
 			return nil, err
 		}
+		if before[i] != nil && earlier[i] != p { // no reset reaches an earlier version
+			change.Manifest, change.Remedy = "", fmt.Sprintf("generation %d is still in force: finish the rollout, or put those rules back into the spec. Then run this check again.", earlier[i].Generation)
+		}
 		out = append(out, change)
 	}
 	return out, nil
+}
+
+// inheritances has for each policy what changes for the services that follow it today, or nil.
+func inheritances(policies []*federation.Policy, exports map[federation.ServiceName][]federation.Export) []*inheritance {
+	out, overlaps := make([]*inheritance, len(policies)), routing.NewOverlaps(policies, exports)
+	for i, p := range policies {
+		var found inheritance
+		others, reached := overlaps.Of(p)
+		for service, ruling := range routing.Rulings(p, others, reached) {
+			if formerDecider(ruling) == p {
+				found.add(service, p, ruling)
+			}
+		}
+		if len(found.gains) > 0 {
+			out[i] = &found
+		}
+	}
+	return out
+}
+
+// stillInForce replaces each policy by the earlier version that an undo, a rollback or an unfinished rollout keeps in force.
+func stillInForce(policies []*federation.Policy, rollouts map[federation.PolicyID]federation.Rollout) []*federation.Policy {
+	out := slices.Clone(policies)
+	for i, p := range policies {
+		generation := p.Undo
+		if r := rollouts[p.ID]; generation == 0 && p.Rollout != nil && r.To == p.Generation && r.Phase != federation.RolloutCompleted {
+			generation = r.From
+		}
+		if at := slices.IndexFunc(p.History, func(v federation.PolicyVersion) bool { return v.Generation == generation }); at >= 0 && generation != 0 {
+			out[i] = new(*p)
+			out[i].PolicyVersion = p.History[at]
+		}
+	}
+	return out
 }
 
 // republished returns the saved policies by Order. This cluster's own have the resets that its upgraded operator will publish.
@@ -73,25 +105,36 @@ func republished(saved []federation.Policy, objects map[federation.PolicyID]*api
 	return out
 }
 
-// formerDecider is the one policy that release 0.9.0 follows, or nil. It passes over a residency with nothing but defaults or a way to move.
+// formerDecider is the one policy that release 0.9.0 follows, or nil.
 func formerDecider(ruling routing.Ruling) *federation.Policy {
-	for _, p := range ruling.Policies {
-		bare := federation.Rules{Residency: p.Residency}
-		if p.Degraded.Moves() {
-			bare.Degraded = p.Degraded
-		}
-		if !p.Residency.Asks() || !p.SameRules(bare) {
-			return p
-		}
+	if i := slices.IndexFunc(ruling.Policies, func(p *federation.Policy) bool { return !wasOnlyResidency(p) }); i >= 0 {
+		return ruling.Policies[i]
 	}
 	return nil
 }
 
+// wasOnlyResidency says whether a policy has a residency, and otherwise only defaults or a way to move degraded calls.
+func wasOnlyResidency(p *federation.Policy) bool {
+	bare := federation.Rules{Residency: p.Residency}
+	if p.Degraded.Moves() {
+		bare.Degraded = p.Degraded
+	}
+	return p.Residency.Asks() && p.SameRules(bare)
+}
+
+// formerDegraded is the one setting that release 0.9.0 inherits: Move or MoveOnFailure, unless the decider says Report.
+func formerDegraded(decider *federation.Policy, ruling routing.Ruling) federation.DegradedAction {
+	for _, p := range ruling.Policies {
+		if decider.Degraded != federation.DegradedReport && p.Degraded.Moves() && (p == decider || p.Scope > decider.Scope || wasOnlyResidency(p)) {
+			return p.Degraded
+		}
+	}
+	return decider.Degraded
+}
+
 func (n *inheritance) add(service federation.ServiceName, decider *federation.Policy, ruling routing.Ruling) {
 	before, after := routing.Ruling{Policies: []*federation.Policy{decider}, Active: ruling.Active}.Rules(), ruling.Rules()
-	if before.Degraded != federation.DegradedReport && after.Degraded.Moves() { // release 0.9.0 inherits these too
-		before.Degraded = after.Degraded
-	}
+	before.Degraded = formerDegraded(decider, ruling)
 	if slices.Equal(after.Near, []federation.ServiceName{service}) { // a service is not its own dependency
 		after.Near = before.Near
 	}
@@ -100,11 +143,14 @@ func (n *inheritance) add(service federation.ServiceName, decider *federation.Po
 		if before.Only(s).SameRules(after.Only(s)) {
 			continue
 		}
-		from := ruling.From(s)
+		from := cmp.Or(ruling.From(s), decider)
 		gains = append(gains, fmt.Sprintf("%s (%s) from %s", s, cmp.Or(strings.Join(after.Only(s).Words(), "; "), "the default"), from.ID))
-		if slices.Index(ruling.Policies, from) < slices.Index(ruling.Policies, decider) {
-			n.remove = append(n.remove, fmt.Sprintf("%s from %s", s, from.ID))
-		} else {
+		switch {
+		case slices.Index(ruling.Policies, from) < slices.Index(ruling.Policies, decider):
+			n.edits = append(n.edits, fmt.Sprintf("remove %s from %s", s, from.ID))
+		case s == federation.SettingDegraded && before.Degraded == federation.DegradedMove:
+			n.edits = append(n.edits, "give it `degraded: Move`")
+		default:
 			n.reset = append(n.reset, string(s))
 		}
 	}
@@ -124,15 +170,13 @@ func (n *inheritance) change(p *federation.Policy, object *api.RoutingPolicy) (c
 	switch value := strings.Join(distinct(n.reset), ","); {
 	case value == "":
 	case object == nil:
-		steps = append(steps, fmt.Sprintf("in cluster %s, give it the annotation %s=%s, and upgrade that cluster first", p.ID.Origin, api.AnnotationReset, value))
+		steps = append(steps, fmt.Sprintf("in cluster %s, give it the annotation %s=%s, and upgrade that cluster first; if you cannot, accept the change, which then lasts until you do", p.ID.Origin, api.AnnotationReset, value))
 	default:
 		metav1.SetMetaDataAnnotation(&object.ObjectMeta, api.AnnotationReset, value)
 		c.Manifest, err = manifest(api.GroupVersion.WithKind("RoutingPolicy"), object, object.Spec)
 		steps = append(steps, "apply this manifest, and put its annotation into yours")
 	}
-	if len(n.remove) > 0 {
-		steps = append(steps, "remove "+strings.Join(distinct(n.remove), ", "))
-	}
+	steps = append(steps, distinct(n.edits)...)
 	c.Remedy = "to keep today's settings, " + strings.Join(steps, "; and ") + "."
 	return c, err
 }

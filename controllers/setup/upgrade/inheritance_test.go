@@ -56,4 +56,9 @@ func TestAServiceThatWillInheritIsListedUntilItsPolicyResets(t *testing.T) {
 		t.Fatal(err)
 	}
 	listed("us-east", 0)
+
+	undone := &saved.Policies[1]
+	undone.History, undone.Undo = []federation.PolicyVersion{undone.PolicyVersion}, undone.Generation
+	undone.Generation++
+	listed("us-east", 1, "generation 1 is still in force")
 }
