@@ -57,12 +57,16 @@ func (r *round) gated() *gatedServices {
 		return r.rolling
 	}
 	r.rolling = &gatedServices{map[federation.PolicyID][]federation.ServiceName{}, map[federation.ServiceName]*federation.Policy{}}
+	var graph routing.FollowerGraph
 	for _, p := range r.stored.Policies {
 		if !underWay(r.stored.Rollouts[p.ID]) {
 			continue
 		}
+		if graph == nil {
+			graph = routing.NewFollowerGraph(r.stored.Policies, r.stored.Exports)
+		}
 		own := selected(r, p)
-		followers := routing.Followers(slices.Values(own), r.stored.Policies, r.stored.Exports)
+		followers := graph.Of(slices.Values(own))
 		slices.SortFunc(followers, federation.ServiceName.Compare)
 		r.rolling.services[p.ID] = slices.Concat(own, followers)
 		for _, service := range r.rolling.services[p.ID] {

@@ -92,7 +92,7 @@ func (s *groupSearch) addGroup(members []federation.ServiceName) {
 // Followers returns the exported services, other than the given ones, that some version of a policy keeps near one of them,
 // directly or through others.
 func Followers(services iter.Seq[federation.ServiceName], policies []*federation.Policy, exports map[federation.ServiceName][]federation.Export) (out []federation.ServiceName) {
-	followers := map[federation.ServiceName][]federation.ServiceName{}
+	followers := FollowerGraph{}
 	for _, p := range policies {
 		for i := -1; i < len(p.History); i++ {
 			version := &p.PolicyVersion
@@ -108,7 +108,30 @@ func Followers(services iter.Seq[federation.ServiceName], policies []*federation
 			}
 		}
 	}
-	if len(followers) == 0 {
+	return followers.Of(services)
+}
+
+// FollowerGraph has for each dependency the services that are kept near it.
+type FollowerGraph map[federation.ServiceName][]federation.ServiceName
+
+// NewFollowerGraph is the graph of the lists near that are in force under policies, which are sorted by Order.
+func NewFollowerGraph(policies []*federation.Policy, exports map[federation.ServiceName][]federation.Export) FollowerGraph {
+	graph := FollowerGraph{}
+	if !slices.ContainsFunc(policies, func(p *federation.Policy) bool { return len(p.Near) > 0 }) {
+		return graph
+	}
+	book := (*rulebook)(nil).of(policies)
+	for service := range exports {
+		for _, dependency := range dependenciesOf(service, exports[service], book) {
+			graph[dependency] = append(graph[dependency], service)
+		}
+	}
+	return graph
+}
+
+// Of returns the services, other than the given ones, that follow one of them, directly or through others.
+func (g FollowerGraph) Of(services iter.Seq[federation.ServiceName]) (out []federation.ServiceName) {
+	if len(g) == 0 {
 		return nil
 	}
 	queue, seen := slices.Collect(services), map[federation.ServiceName]bool{}
@@ -116,7 +139,7 @@ func Followers(services iter.Seq[federation.ServiceName], policies []*federation
 		seen[service] = true
 	}
 	for i := 0; i < len(queue); i++ {
-		for _, follower := range followers[queue[i]] {
+		for _, follower := range g[queue[i]] {
 			if !seen[follower] {
 				seen[follower], queue, out = true, append(queue, follower), append(out, follower)
 			}
