@@ -39,7 +39,7 @@ cluster's operator then predicts the result for all clusters.
 Under a route, "tries" lists its clusters now, and "then" after the change.
 
 A policy's order, as in "order 4194305", is a serial number from its first publication.
-Of two equally specific policies for a service, the one with the lower order wins.
+If two equally specific policies give a setting different values, the lower order wins.
 
 Exits with 0 if nothing would change, and with 2 if something would. Exits with 1 on an
 error, if a policy would be refused, or if the policy store is unreachable and the plan

@@ -79,7 +79,7 @@ type EffectivePolicySpec struct {
 	Revision int64 `json:"revision"`
 
 	// scope is how the policy selects services: Name, Labels, Namespace, or Federation for the
-	// defaults of a MeshFederation. The most specific policy wins.
+	// defaults of a MeshFederation. A service takes each setting from the most specific policy that sets it.
 	// +optional
 	// +kubebuilder:validation:MaxLength=32
 	Scope string `json:"scope,omitempty"`
@@ -143,7 +143,7 @@ const (
 	// ReasonInForce: routing follows this policy for all its targets.
 	ReasonInForce = "InForce"
 	// ReasonOverridden: a policy that is equally narrow and older, in status.overriddenBy,
-	// decides at least one of its services, or narrower ones decide all; the message names
+	// overrides one of its settings, or narrower ones override all; the message names
 	// them.
 	ReasonOverridden = "Overridden"
 	// ReasonAwaitingRollout: the policy is new, and its rollout has not come here yet.

@@ -127,7 +127,7 @@ func (r Request) holds(status explain.Status) ([]explain.Hold, error) {
 	holds := slices.DeleteFunc(slices.Clone(status.Holds), func(h explain.Hold) bool { return h.Policy != status.Holds[i].Policy })
 	for _, h := range holds {
 		if h.Service != r.Service && !r.All {
-			return nil, fmt.Errorf("the policy %s holds other services too, such as %s, and releases them together: add --all, or give %s a policy of its own", h.Policy, h.Service, r.Service)
+			return nil, fmt.Errorf("the policy %s holds other services too, such as %s, and releases them together: add --all, or give %s a policy with its own failback", h.Policy, h.Service, r.Service)
 		}
 		if h.Fault != "" && !r.SkipChecks {
 			return nil, fmt.Errorf("%s still fails in %s (%s): repair that, or add --skip-checks", h.Service, h.Cluster, h.Fault)

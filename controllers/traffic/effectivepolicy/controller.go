@@ -227,7 +227,7 @@ func (c *Controller) lookupOf(view *reconcile.View) lookup {
 	})
 }
 
-// overridden names the policy that decides in the place of p, and for which services.
+// overridden names the policy that overrides settings of p, and for which services.
 func (c *Controller) overridden(view *reconcile.View, p reconcile.HeldPolicy) (winner string, lost []string) {
 	if !p.Holds {
 		return "", nil
