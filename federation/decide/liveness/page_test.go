@@ -8,7 +8,7 @@ import (
 )
 
 func TestEveryReasonOfAVerdictIsExplainedToOperators(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/verdicts.md")
+	page, err := os.ReadFile("../../../docs/reference/diagnosis.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestEveryReasonOfAVerdictIsExplainedToOperators(t *testing.T) {
 	}
 	for _, r := range reasons {
 		if !strings.Contains(string(page), "\n| `"+r[1]+"` |") {
-			t.Errorf("docs/reference/verdicts.md does not explain %s", r[1])
+			t.Errorf("docs/reference/diagnosis.md does not explain %s", r[1])
 		}
 	}
 }
