@@ -160,7 +160,7 @@ func checkSearches(t *testing.T, p *browser.Page, dir string) {
 		{"circuit breaker", "How failures are detected"},
 		{"disaster recovery", "Run it in production"},
 		{"regionWeights", "Recipes"},
-		{"firewall", "Ports"},
+		{"firewall", "Networks and firewalls"},
 	} {
 		browser.Eval[bool](t, p, `{ const input = document.querySelector('.md-search__input'); input.focus(); input.select(); true }`)
 		p.Press(t, search.query)
