@@ -23,7 +23,7 @@ func joinStory(t *testing.T) {
 	if guide, err = openGuide("install.md", "join.log"); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(guide.Add("docs/guide/trust.md"), guide.Add("docs/reference/encryption.md")); err != nil {
+	if err := errors.Join(guide.Add("docs/guide/trust.md"), guide.Add("docs/reference/access.md")); err != nil {
 		t.Fatal(err)
 	}
 	guide.Root = t.TempDir()

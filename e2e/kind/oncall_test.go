@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,9 +66,9 @@ func asUser(t *testing.T, name string) string {
 }
 
 func (s *onCallStory) hang(t *testing.T) {
-	blocks, err := manual.Read(root + "/docs/reference/rights.md")
+	blocks, err := manual.Read(root + "/docs/reference/guards.md")
 	noError(t, err)
-	role := blocks[0].Text
+	role := blocks[slices.IndexFunc(blocks, func(b manual.Block) bool { return b.Section == "Who needs which rights" })].Text
 	const binding = "---\n{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: %s}, subjects: [{kind: User, name: %[1]s}], roleRef: {%s}}\n"
 	for _, cluster := range []string{lost, consumer} {
 		testCase{t: t, namespace: "causeway-system"}.apply(cluster, role+fmt.Sprintf(binding, "engineer", "kind: Role, name: causeway-on-call"))

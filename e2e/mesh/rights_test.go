@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -99,9 +100,9 @@ func (w *webService) owner(t *testing.T) user {
 
 // servesOnCall gives a user the role that the manual has for an engineer on call.
 func (s *scene) servesOnCall(t *testing.T) {
-	blocks, err := guide.Read("../../docs/reference/rights.md")
+	blocks, err := guide.Read("../../docs/reference/guards.md")
 	noError(t, err)
-	role := blocks[0].Text
+	role := blocks[slices.IndexFunc(blocks, func(b guide.Block) bool { return b.Section == "Who needs which rights" })].Text
 	noError(t, s.world.Clusters["eu-west"].Apply(t.Context(), strings.ReplaceAll(role, "pods/portforward", "pods/proxy"))) // no kubelet forwards ports here
 	engineer := s.userWith(t, "on-call", mesh.Namespace, "kind: Role, name: causeway-on-call")
 	for command, text := range map[string]string{

@@ -45,6 +45,9 @@ func reference(name string) string {
 func readChecks(t *testing.T) (c checks) {
 	t.Helper()
 	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(reference("gitops.md"), -1) {
+		if strings.HasPrefix(block[1], "# values.yaml") {
+			continue
+		}
 		if err := yaml.UnmarshalStrict([]byte(block[1]), &c); err != nil {
 			t.Fatal(err)
 		}
