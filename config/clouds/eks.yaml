@@ -17,7 +17,7 @@ gateway:
       service.beta.kubernetes.io/aws-load-balancer-healthcheck-interval: "10"
       service.beta.kubernetes.io/aws-load-balancer-healthcheck-healthy-threshold: "2"
       # With cross-zone balancing, preserved addresses make connections from behind a NAT collide and reset.
-      # Without them, gateways count all clients as one source: see "Hidden source addresses" in docs/reference/gateway.md.
+      # Without them, gateways count all clients as one source: see docs/reference/networks.md#source-addresses-behind-a-load-balancer.
       service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: preserve_client_ip.enabled=false
       # An IPv6 cluster needs this, and the target type ip.
       # service.beta.kubernetes.io/aws-load-balancer-ip-address-type: dualstack

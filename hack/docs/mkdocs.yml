@@ -48,11 +48,11 @@ nav:
       - guide/clouds.md
       - guide/other-meshes.md
       - guide/services.md
-      - reference/prerequisites.md
+      - prerequisites.md
   - Concepts:
       - concepts/calls.md
       - concepts/failures.md
-      - concepts/moves.md
+      - concepts/failover.md
       - concepts/store.md
       - concepts/trust.md
       - concepts/fence.md
@@ -63,7 +63,7 @@ nav:
       - guide/maintenance.md
       - guide/recipes.md
       - guide/brownouts.md
-      - guide/moves.md
+      - guide/migrate.md
       - guide/databases.md
       - guide/applications.md
       - guide/stretched.md
@@ -81,64 +81,53 @@ nav:
       - guide/upgrade.md
       - performance.md
   - Reference:
-      - Interfaces:
+      - Services:
+          - reference/services.md
+          - reference/dns.md
+          - reference/names.md
+          - reference/http.md
+          - reference/routes.md
+      - Routing:
+          - reference/policies.md
+          - reference/degraded.md
+          - reference/planned-moves.md
+          - reference/active.md
+          - reference/drills.md
+      - Platform:
+          - reference/gateway.md
+          - reference/networks.md
+          - reference/resilience.md
+          - reference/policy-store.md
+          - reference/gitops.md
+          - reference/guards.md
+      - Diagnosis:
+          - reference/diagnosis.md
+          - reference/check.md
+          - reference/traces.md
+      - Security:
+          - reference/access.md
+          - reference/trust.md
+      - Look-up:
           - reference/crds.md
           - reference/cli.md
           - reference/chart-values.md
           - reference/flags.md
-          - reference/api.md
-          - reference/ports.md
-          - reference/limits.md
-      - Services:
-          - reference/services.md
-          - reference/names.md
-          - reference/dns.md
-          - reference/http.md
-          - reference/routes.md
-          - reference/gateway.md
-      - Routing:
-          - reference/policies.md
-          - reference/degraded.md
-          - reference/active.md
-          - reference/zones.md
-          - reference/transit.md
-          - reference/drills.md
-          - reference/readiness.md
-          - reference/moves.md
-          - reference/near.md
-      - Diagnosis:
-          - reference/causes.md
-          - reference/calls.md
-          - reference/symptoms.md
-          - reference/check.md
           - reference/conditions.md
-          - reference/verdicts.md
           - reference/metrics.md
-          - reference/traces.md
-          - reference/console.md
-      - Security:
-          - reference/access.md
-          - reference/trust.md
-          - reference/encryption.md
-          - reference/rights.md
-          - reference/tokens.md
-          - reference/audit.md
-      - Platform:
-          - reference/policy-store.md
-          - reference/members.md
-          - reference/gitops.md
-          - reference/networks.md
-          - reference/nodes.md
-          - reference/api-server.md
-          - reference/containment.md
-          - reference/overload.md
-          - reference/guards.md
-          - reference/uninstall.md
+          - reference/api.md
+          - reference/limits.md
   - Internals:
       - design/architecture.md
       - design/guarantees.md
       - design/threats.md
       - design/tunnels.md
+      - design/routing.md
+      - design/services.md
+      - design/outlier-detection.md
+      - design/admission-control.md
+      - design/diagnosis.md
+      - design/membership.md
+      - design/compatibility.md
       - design/testing.md
       - design/releasing.md
       - benchmarks.md

@@ -45,7 +45,7 @@ func Pages() []Page {
 		{File: "maintenance.md", Aside: true},
 		{File: "recipes.md", Aside: true},
 		{File: "brownouts.md"},
-		{File: "moves.md"},
+		{File: "migrate.md"},
 		{File: "databases.md", Aside: true, Kind: []string{"Start the pair", "Name the active cluster", "Switch to the standby", "Go back"}},
 		{File: "applications.md", Aside: true, Kind: []string{"Run an application", "Keep its services together", "Lose a service", "Let it return"}},
 		{File: "stretched.md", Aside: true, Kind: []string{"Start the members"}},
