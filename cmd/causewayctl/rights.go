@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-const rightsPage = "docs/reference/rights.md"
+const rightsPage = "docs/reference/guards.md#who-needs-which-rights"
 
 // refusedRight matches the API server's words for a request that RBAC refuses. Its status has no field for the verb.
 var refusedRight = regexp.MustCompile(`cannot (\w+) resource "([^"]+)" in API group "[^"]*" (in the namespace "[^"]+"|at the cluster scope)`)

@@ -47,7 +47,7 @@ federation:
   name: ""
   # status.reference of a member's MeshFederation. A cluster that has it never founds a federation. Empty: the one that causewayctl has recorded under global.causewayReference, if any.
   reference: {}
-  # The federation's clusters, each with `name` and `region`, and optionally `jurisdiction`, `author`, `voter`, `secretHash`, `revision`, `replace` and `removed`; see docs/reference/members.md. Empty: causewayctl manages them.
+  # The federation's clusters, each with `name` and `region`, and optionally `jurisdiction`, `author`, `voter`, `secretHash`, `revision`, `replace` and `removed`; see docs/reference/gitops.md#declared-members. Empty: causewayctl manages them.
   members: []
 cluster:
   # This cluster's name, unique in the federation, a DNS label. Required, and cannot be changed later.
@@ -141,7 +141,7 @@ gateway:
     maxReplicas: 8
     # The average CPU use of a replica that the autoscaler aims at. On a busy node a gateway gets no more than its CPU request, so raise that above this value.
     targetCPU: 700m
-  # Whether the gateways relay tunnels between other members that cannot reach each other. See docs/reference/transit.md.
+  # Whether the gateways relay tunnels between other members that cannot reach each other. See docs/reference/networks.md#transit.
   transit: false
   expose:
     # How other clusters reach the gateways: LoadBalancer or NodePort (a Service per replica), HostPort (the node's own port; the namespace must not enforce the Pod Security levels baseline or restricted), None (flat pod network: the pod's IP), Outbound (not at all: this cluster only dials out, and is called over its own tunnels).

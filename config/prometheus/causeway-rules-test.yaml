@@ -407,7 +407,7 @@ tests:
           - {labels: 'ALERTS{alertname="CausewayDrillOverdue", alertstate="firing", severity="warning", observer="a", drill="missed"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayResponsesLate", alertstate="firing", severity="warning", observer="a", service="slow:80"}', value: 1}
 
-  - name: the autoscaler's query of docs/reference/readiness.md has one value, also between two leaders
+  - name: the autoscaler's query of docs/reference/planned-moves.md#failover-readiness has one value, also between two leaders
     interval: 1m
     input_series:
       - {series: 'causeway_failover_pods_needed{observer="us-west", instance="1", service="shop/checkout"}', values: "6 8 7 stale"}

@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
-// mutualTLS follows docs/reference/encryption.md, and then loses the region that serves.
+// mutualTLS follows docs/reference/access.md, and then loses the region that serves.
 func mutualTLS(t *testing.T) {
 	ctx := within(t, 5*time.Minute)
 	const policy = `{apiVersion: federation.causeway.dev/v1alpha1, kind: RoutingPolicy, metadata: {name: payments}, spec: {targetRefs: [{name: payments}], regions: [us-east, us-west]}}`

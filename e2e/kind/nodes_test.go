@@ -49,7 +49,7 @@ func nodesInstall(t *testing.T) {
 	ctl(t, consumer, "bind shop/far")
 }
 
-// slowDownDNS lets the consumer's CoreDNS stop as docs/reference/nodes.md asks. While pods start on every node of one
+// slowDownDNS lets the consumer's CoreDNS stop as docs/reference/resilience.md asks. While pods start on every node of one
 // machine, kube-proxy takes up to 10 s to follow a change.
 func slowDownDNS(t *testing.T) {
 	t.Helper()

@@ -220,7 +220,7 @@ func (l *Lab) StartDig(ctx context.Context, cluster, name, server string) (*Load
         args: [repeat, -every, 200ms, "%s"]`, small(), tag("dig"), strings.Join(digArgs(server, "+notcp"), `", "`)))
 }
 
-// StartPayments runs the server that docs/reference/encryption.md asks for, and waits until it is ready.
+// StartPayments runs the server that docs/reference/access.md#encryption-up-to-the-pod asks for, and waits until it is ready.
 func (l *Lab) StartPayments(ctx context.Context, cluster string) error {
 	text := fmt.Sprintf(`apiVersion: v1
 kind: Pod

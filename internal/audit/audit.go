@@ -33,7 +33,7 @@ const (
 // Action is what has happened.
 type Action string
 
-// The actions. docs/reference/audit.md says which kind has which.
+// The actions. docs/reference/trust.md#audit-records says which kind has which.
 const (
 	Admitted    Action = "admitted"
 	Removed     Action = "removed"

@@ -76,7 +76,7 @@ func checkCallerIdentity(j judge) []Result {
 		return nil
 	}
 	return []Result{callerIdentity.fail("rules that name callers refuse this cluster's pods, unless another operator replica can still watch them: %s", why).
-		fix("Let the operators list and watch pods. If the API server answers 429, give them a priority level of their own: docs/reference/api-server.md")}
+		fix("Let the operators list and watch pods. If the API server answers 429, give them a priority level of their own: docs/reference/resilience.md#the-api-server-is-slow-or-lost")}
 }
 
 func checkDrills(j judge) (out []Result) {

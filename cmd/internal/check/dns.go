@@ -74,5 +74,5 @@ func checkDNSShutdown(j judge) []Result {
 	if f.Remedy == "" || !slices.ContainsFunc(pods, func(p Pod) bool { return p.Node != pods[0].Node }) {
 		return nil
 	}
-	return []Result{dnsShutdown.warn("%s", f.Problem).fix("To prevent that, %s: docs/reference/nodes.md#node-drains", f.Remedy)}
+	return []Result{dnsShutdown.warn("%s", f.Problem).fix("To prevent that, %s: docs/reference/resilience.md#node-drains", f.Remedy)}
 }

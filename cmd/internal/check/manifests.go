@@ -12,7 +12,7 @@ func checkManifests(j judge) (out []Result) {
 		switch c := conditionOf(j.federation, kind); {
 		case c == nil:
 		case c.Status == metav1.ConditionFalse:
-			r := check.warn("%s", c.Message).fix("Change the values as the message says: docs/reference/members.md")
+			r := check.warn("%s", c.Message).fix("Change the values as the message says: docs/reference/gitops.md#declared-members")
 			// An upgrade alone must not fail the --strict of an installation that declares nothing.
 			r.Advisory = len(j.federation.Spec.Members) == 0
 			out = append(out, r)

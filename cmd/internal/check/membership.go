@@ -89,7 +89,7 @@ func conditionRemedy(j judge, kind, reason string) string {
 		api.ReasonUntrusted:      "Put the store's CA, and a client certificate that the store accepts, into the " + secret + ": docs/reference/policy-store.md#access",
 		api.ReasonSecretNotFound: createSecret,
 		api.ReasonSecretInvalid:  createSecret,
-		api.ReasonRewound:        "If the store was restored on purpose, run `causewayctl store accept`: docs/reference/policy-store.md#restore",
+		api.ReasonRewound:        "If the store was restored on purpose, run `causewayctl store accept`: docs/reference/policy-store.md#restore-a-snapshot",
 		api.ReasonNoSpace:        "Run `causewayctl store reclaim`: docs/reference/policy-store.md#reclaim-space",
 		api.ReasonNameConflict: "Delete this cluster's MeshFederation and create it with a spec.cluster.name that no member has. " +
 			"If the other " + spec.Cluster.Name + " no longer exists, run `causewayctl store remove-cluster " + spec.Cluster.Name + "` instead, or join with a token of `causewayctl token create --replace`.",

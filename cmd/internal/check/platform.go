@@ -22,7 +22,7 @@ func NodeNetwork(nodes *explain.NodeNetwork) (out []Result) {
 	}
 	if len(nodes.NoTCP) > 0 {
 		out = append(out, nodeNetwork.warn("the operator gets no answer over TCP from the ready DNS servers at %s", list(nodes.NoTCP)).
-			fix("Unless their node is down, admit TCP between all nodes, at least to port 1053 and the others in docs/reference/ports.md#inside-a-cluster, and check your NetworkPolicies."))
+			fix("Unless their node is down, admit TCP between all nodes, at least to port 1053 and the others in docs/reference/networks.md#inside-a-cluster, and check your NetworkPolicies."))
 	}
 	if len(nodes.NoUDP) > 0 {
 		out = append(out, advisory(nodeNetwork.warn("the DNS servers at %s answer the operator over TCP, but not over UDP, so UDP imports probably fail between nodes too", list(nodes.NoUDP)).

@@ -8,7 +8,7 @@ import (
 const shareRoot = "Give the issuer of %s a CA under the federation's root, or list each other's roots in spec.trustBundles."
 
 // readmit is for clusters that each have a root of their own, which must not be shared.
-const readmit = "Make sure that %s is admitted (the check `admission` there), and still has the root CA that it joined with: docs/reference/tokens.md#what-a-member-believes."
+const readmit = "Make sure that %s is admitted (the check `admission` there), and still has the root CA that it joined with: docs/reference/trust.md#where-a-member-gets-roots-locations-and-authors."
 
 // trustErrors are the certificate errors that the operator meets in the policy store and the gateways on their links, by peer.
 func trustErrors(j judge) map[string]string {

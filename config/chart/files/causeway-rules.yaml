@@ -351,7 +351,7 @@ groups:
           summary: "{{ $labels.instance }} has hit a bug in Causeway, and goes on."
           description: >-
             A gateway has ended single calls, or an operator has stopped updating one service or route. Search the pod's log for
-            "contained a panic", undo the last change to what it names, and report the stack. See docs/reference/containment.md#panics.
+            "contained a panic", undo the last change to what it names, and report the stack. See docs/reference/resilience.md#panics.
       - alert: CausewayServiceOverShare
         expr: sum by (observer, service) (rate(causeway_gateway_over_share_total[1m])) > 0
         for: 2m
@@ -360,7 +360,7 @@ groups:
           summary: "New calls to {{ $labels.service }} are refused: it holds its whole share of a gateway."
           description: >-
             Look for a client that leaks connections or streams. If the load is real, add gateways, or raise their memory limit
-            or --max-peer-streams. See docs/reference/containment.md#shared-limits.
+            or --max-peer-streams. See docs/reference/resilience.md#shared-limits.
       - alert: CausewayGatewayShortOfCPU
         expr: sum by (observer, instance, pod, service) (rate(causeway_gateway_cpu_shed_total{peer=""}[1m])) > 0
         for: 90s
@@ -369,7 +369,7 @@ groups:
           summary: "The gateway {{ or $labels.pod $labels.instance }} is short of CPU, and refuses calls to {{ $labels.service }}."
           description: >-
             Add gateways, or raise their CPU request and any limit. The autoscaler adds none while they get less CPU than its target:
-            causewayctl check says whether that is so. See docs/reference/overload.md.
+            causewayctl check says whether that is so. See docs/reference/gateway.md#overload.
       - alert: CausewayPeerShortOfCPU
         expr: sum by (observer, peer, service) (rate(causeway_gateway_cpu_shed_total{peer!=""}[1m])) > 0
         for: 90s
@@ -378,7 +378,7 @@ groups:
           summary: "Calls to {{ $labels.service }} fail because the gateways of {{ $labels.peer }} are short of CPU."
           description: >-
             Add gateways there, or raise their CPU request and any limit. Another cluster that exports the service would take the excess.
-            See docs/reference/overload.md.
+            See docs/reference/gateway.md#overload.
       - alert: CausewayCallersUnknown
         expr: count by (observer) (causeway_gateway_caller_lease_seconds == 0 and causeway_gateway_callers_needed_state == 1)
         for: 30s

@@ -6,7 +6,7 @@
 // It owns the reading of evidence and the damping of flaps. It leaves to others how
 // evidence is gathered and what a verdict means for traffic (federation/decide/routing).
 //
-// docs/reference/verdicts.md explains the reasons to operators; a test sees that none is missing there.
+// docs/reference/diagnosis.md#cluster-statuses explains the reasons to operators; a test sees that none is missing there.
 //
 // Judge is pure: no clock, no I/O; callable from any goroutine.
 //

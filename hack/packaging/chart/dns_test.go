@@ -64,7 +64,7 @@ func TestDNSServesPort53AndTakesItsValues(t *testing.T) {
 }
 
 func TestADNSServerOutlastsALateKubeProxy(t *testing.T) {
-	const late = 15 * time.Second // docs/reference/nodes.md
+	const late = 15 * time.Second // docs/reference/resilience.md
 	objects := rendered(t, ``)
 	pod := find[*appsv1.Deployment](t, objects, "causeway-dns").Spec.Template.Spec
 	if corefile := find[*corev1.ConfigMap](t, objects, "causeway-dns").Data["Corefile"]; strings.Contains(corefile, "lameduck") {
