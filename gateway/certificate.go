@@ -25,7 +25,7 @@ func registerCertificateMetrics(reg prometheus.Registerer, source *identity.Sour
 	}
 	gauge("causeway_gateway_certificate_expiry_timestamp_seconds", "When the gateway's certificate expires, in Unix time.",
 		func(c *x509.Certificate) float64 { return float64(c.NotAfter.Unix()) })
-	gauge("causeway_gateway_certificate_lifetime_used_ratio", "The part of that certificate's life that has passed.",
+	gauge("causeway_gateway_certificate_lifetime_used_ratio", "Share of a certificate's lifetime that has passed.",
 		func(c *x509.Certificate) float64 {
 			return time.Since(c.NotBefore).Seconds() / max(c.NotAfter.Sub(c.NotBefore).Seconds(), 1)
 		})

@@ -74,10 +74,10 @@ func (g *Gateway) makeBudget() {
 	g.deps.Room.CountPromised(g.budget.Promised)
 	g.deps.Metrics.MustRegister(
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "causeway_tunnel_credit_budget_bytes", Help: "Memory from which streams get credit beyond their first 16 KiB.",
+			Name: "causeway_tunnel_credit_budget_bytes", Help: "Memory that the gateway may grant to streams as flow-control credit, beyond the first 16 KiB of each.",
 		}, func() float64 { return float64(limit()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "causeway_tunnel_credit_used_bytes", Help: "The part of that budget which streams hold. From three quarters of it on, bulk streams may get no faster.",
+			Name: "causeway_tunnel_credit_used_bytes", Help: "Flow-control credit that streams currently hold. Above three quarters of causeway_tunnel_credit_budget_bytes, bulk streams may stop speeding up.",
 		}, func() float64 { return float64(g.budget.Lent()) }),
 	)
 }

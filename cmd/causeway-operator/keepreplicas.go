@@ -15,9 +15,10 @@ func keepReplicasCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "keep-replicas",
 		Short: "Keep the number of gateways when their manifest leaves it to an autoscaler",
-		Long: `Keep the number of gateways when their manifest leaves it to an autoscaler. Kubernetes
-would set it back to 1. With gateway.autoscaling.enabled, the chart runs this before each
-sync of Argo CD. It waits at most a minute for the API server.`,
+		Long: `Preserve the current number of gateway replicas when their manifest stops setting it,
+because an autoscaler takes over. Kubernetes would otherwise reset the number to 1. With
+gateway.autoscaling.enabled, the chart runs this before each sync of Argo CD. It waits at
+most a minute for the API server.`,
 		Example: "  causeway-operator keep-replicas --kubeconfig ~/.kube/config",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

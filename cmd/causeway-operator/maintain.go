@@ -64,8 +64,9 @@ Certificates, and the DNS forwarding rule for clusterset.local. The MeshFederati
 deleted too. Your RoutingPolicies and ServiceExports are kept; only Causeway's finalizer
 is removed from them.
 
-While other members depend on this cluster, because it is the only author or runs a voting
-member of the built-in store, the command changes nothing and says how to hand over.
+Other members depend on this cluster if it is the only author (a cluster that may change
+the federation), or if it runs a voting member of the built-in policy store. In that case
+the command changes nothing, and tells you how to hand these roles over.
 
 The Helm chart runs this before it is uninstalled. Run it while the operators are still
 running, so that they can withdraw the cluster; without them it takes longer.`,

@@ -159,7 +159,7 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 			DialStore: lines.administerStore(&op.hosts, o.proxy), TenantLabels: o.tenantLabels}, log)
 	op.api = op.newAPI()
 	unknown := prometheus.NewCounter(prometheus.CounterOpts{
-		Name: "causeway_routefeed_unknown_messages_total", Help: "Messages of gateways that this version does not know, as a later one may send; skipped.",
+		Name: "causeway_routefeed_unknown_messages_total", Help: "Messages from gateways that the operator skipped because it does not know their type. A gateway of a later version may send them.",
 	})
 	op.metrics.MustRegister(unknown)
 	op.callers = callerfeed.NewPublisher(op.metrics)

@@ -24,13 +24,15 @@ const amendTimeout = time.Minute
 func authorsCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "authors",
-		Short: "List, add and dismiss the clusters that may change the federation",
+		Short: "List, add and remove authors, the clusters that may change the federation",
 		Long: `List the members with their locations, and say which are authors. An author publishes
-policies and drains, admits and removes clusters, and administers the built-in store.
-Authors are equals: any of them can add or dismiss another, and all members follow.
+policies and drains, admits and removes clusters, and administers the built-in store. All
+authors have the same rights: any of them can make another cluster an author or take that
+role away, and all members apply the change.
 
-A member whose own settings name the authors or a location keeps those. The list names
-such members, and so does "causewayctl check". See docs/guide/production.md.`,
+A member that sets the authors or a location in its own spec.authority keeps using those
+settings. This command names such members, and so does "causewayctl check". See
+docs/guide/production.md.`,
 		Example: "  causewayctl authors --context us-east\n  causewayctl authors add eu-west --context us-east",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -43,12 +45,14 @@ such members, and so does "causewayctl check". See docs/guide/production.md.`,
 		},
 	}
 	cmd.AddCommand(
-		authorsChangeCommand(f, "add", "Make members authors", `Make members authors. --context is an author. With the built-in store, each new author gets
-a CA of its own for the store; no private key travels. Whoever controls an author controls
-the federation, so name few.`),
-		authorsChangeCommand(f, "remove", "Dismiss authors, which stay members", `Dismiss authors, which stay members. --context is another author. It inherits their
-admissions, policies and residency rules, which stay in force; their drains and drills
-end. An author cannot dismiss itself, so the last one stays.`),
+		authorsChangeCommand(f, "add", "Make members authors", `Make members authors, so that they may change the federation. Set --context to an existing
+author. With the built-in policy store, each new author gets its own CA for the store, so
+no private key is copied between clusters. Anyone who controls an author controls the
+federation, so keep the number of authors small.`),
+		authorsChangeCommand(f, "remove", "Take the author role away from clusters, which remain members", `Take the author role away from clusters. They remain members. Set --context to another
+author, which inherits their policies, their residency rules and their admissions (the
+signed records that let other clusters join). These stay in force, but their drains and
+drills end. An author cannot take away its own role, so one author always remains.`),
 	)
 	return cmd
 }

@@ -16,15 +16,17 @@ func backupCommand(f *flags) *cobra.Command {
 	var passphrase passphraseSource
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
-		Short: "Write an encrypted file from which the founder can be restored",
-		Long: `Write one encrypted file from which "causewayctl init --restore" brings the founder of a
-built-in policy store back. It has the cluster's chart values, its root CA and the store's
-CA with their keys, the admissions of the other clusters, and its RoutingPolicies, Drains,
-AccessPolicies and ServiceExports. The command changes nothing in the cluster.
+		Short: "Back up the federation's first cluster to an encrypted file",
+		Long: `Write one encrypted file from which "causewayctl init --restore" restores the founder: the
+first cluster of a federation that uses the built-in policy store. The file contains the
+cluster's chart values, its root CA and the store's CA with their keys, the admissions of
+the other clusters, and its RoutingPolicies, Drains, AccessPolicies and ServiceExports.
+The command changes nothing in the cluster.
 
-The passphrase has at least 12 characters. The file gets its name only after it has been
-read back, and replaces an earlier backup of that name. Back up again after a join, a
-removal, a change of a policy and a rotation of keys.`,
+The passphrase must have at least 12 characters. The command reads the new backup back
+before it renames it to FILE, which replaces any earlier backup of that name. Back up
+again after a cluster joins or is removed, after a policy changes, and after you rotate
+keys.`,
 		Example: "  causewayctl backup prod.backup --context us-east\n  causewayctl backup prod.backup --context us-east --passphrase-file passphrase.txt",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -14,17 +14,18 @@ func bindCommand(f *flags) *cobra.Command {
 	var o servicebind.Options
 	cmd := serviceCommand(f, &cobra.Command{
 		Use:   "bind SERVICE",
-		Short: "Let an ordinary Service name lead to an import",
+		Short: "Route calls to an ordinary Service name to an imported service",
 		Long: `Bind a Service to an import, so that callers of NAME.NAMESPACE.svc.cluster.local, an
 Ingress or an HTTPRoute reach other clusters without a change.
 
 A Service with a selector keeps its pods, and its calls go to the import only while none
 of them is ready. With --always its selector moves to a new Service, NAME-pods, from which
-the export takes its pods: all calls then take the gateways and follow every policy.
+the export takes its pods: all calls then go through the gateways and follow every policy.
 A Service that does not exist is created, with the import's ports and no selector.
 
-If the service has an active cluster, a selector would lead callers past the fence, so it
-needs --always. A Service whose selector or endpoints another controller owns is refused.
+If a RoutingPolicy lets only one active cluster serve the service, you must give --always,
+because a selector would let callers reach the local pods while this cluster is fenced.
+The command refuses a Service whose selector or endpoints another controller owns.
 
 SERVICE is name or namespace/name. If Git or Helm owns it, make the same change there:
 docs/reference/names.md.`,
@@ -47,11 +48,12 @@ func unbindCommand(f *flags) *cobra.Command {
 	var force bool
 	cmd := serviceCommand(f, &cobra.Command{
 		Use:   "unbind SERVICE",
-		Short: "Let a bound Service lead to its own pods only",
-		Long: `Undo "causewayctl bind". The Service stays. If its export takes the pods from another
-Service, it gets that one's selector, and NAME-pods is deleted if --always has created it.
-If the service has an active cluster, that leads callers past the fence, and needs --force.
-It works while operators and gateways are down.
+		Short: "Route a bound Service to its own pods only",
+		Long: `Undo "causewayctl bind". The Service stays. If its export takes its pods from another
+Service, the command gives it the selector of that Service. It also deletes the Service
+NAME-pods if "causewayctl bind --always" created it. If only one active cluster may serve
+the service, you must give --force, because callers can then reach the local pods while
+this cluster is fenced. The command works while operators and gateways are down.
 
 SERVICE is name or namespace/name.`,
 		Example: "  causewayctl unbind shop/checkout --context us-east",

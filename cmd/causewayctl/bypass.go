@@ -28,16 +28,20 @@ func bypassCommand(f *flags) *cobra.Command {
 	var o bypassFlags
 	cmd := &cobra.Command{
 		Use:   "bypass [SERVICE]",
-		Short: "Lead bound Services to their own pods, past Causeway",
-		Long: `Return the bound Services of a cluster, those of a namespace, or one SERVICE to this
-cluster's pods. It needs only the API server. Without --yes it shows what it would do.
+		Short: "Bypass Causeway: route bound Services to their own pods",
+		Long: `Route bound Services directly to this cluster's pods, so that their calls bypass the
+gateways. The command acts on all bound Services of the cluster, on those of a namespace,
+or on one SERVICE. It needs only the API server. Without --yes it only shows what it would
+do.
 
-It lists and skips a Service that has no ready pod here, or whose fence, routes, residency
-or access rules need the gateways. Names in clusterset.local still lead to the gateways.
+The command lists and skips a Service that has no ready pod in this cluster. It also skips
+one that has rules which only the gateways enforce: an active cluster, routes, residency
+rules or access rules. Calls to names in clusterset.local still go through the gateways.
 
-A bypassed Service does not fail over, and follows no policy or drain. That lasts until
---undo, which leaves each Service with its pods until the operator and a gateway are back.
-Both directions can be interrupted and run again.
+A bypassed Service does not fail over, and follows no policy or drain. The bypass lasts
+until you run the command with --undo. Even then, each Service keeps using its own pods
+until the operator and a gateway are running again. You can interrupt the command and run
+it again, with or without --undo.
 
 SERVICE is name or namespace/name.`,
 		Example: `  causewayctl bypass --context us-east

@@ -16,7 +16,7 @@ func clusterCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "cluster",
 		Short:   "Remove another cluster, or change its location",
-		Long:    "Act on another cluster of the federation. --context is an author, such as the founder.",
+		Long:    "Act on another cluster of the federation. Set --context to an author: a cluster that may change the federation, such as the one in which you ran \"causewayctl init\".",
 		Example: "  causewayctl cluster remove eu-west --context us-east --yes",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -31,13 +31,16 @@ func clusterRemoveCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove NAME [--yes]",
 		Short: "Take a lost or compromised cluster out of the federation for good",
-		Long: `Take a cluster out of the federation for good. --context is an author; nothing is needed
-of the cluster itself. Every member closes its connections with it, refuses its certificates,
-and drops its exports, drains and drills. The built-in store deletes its user and its member.
+		Long: `Remove a cluster from the federation permanently. Set --context to an author (a cluster
+that may change the federation). You need no access to the cluster that you remove. Every
+member closes its connections with that cluster, refuses its certificates, and drops its
+exports, drains and drills. The built-in policy store deletes the cluster's etcd user and
+etcd member.
 
-Any author can be removed, the founder too. This cluster inherits its admissions, policies
-and residency rules, which stay in force. The command lists them. If the author was
-compromised, read that list, and give --drop.
+You can remove any author, including the founder. The cluster of --context then inherits
+the removed author's policies, residency rules and admissions (the signed records that let
+other clusters join). These stay in force, and the command lists them. If the author was
+compromised, read that list, and give --drop to end them.
 
 This cannot be undone, and the name cannot be used again. Without --yes, the command only
 says what would happen, and exits with 1. A cluster that you still control can run
@@ -76,8 +79,8 @@ docs/reference/trust.md.`,
 	p := cmd.Flags()
 	p.StringVar(&o.Reason, "reason", "", "why the cluster is removed, for the audit records; one line of at most 200 bytes")
 	p.BoolVar(&o.Yes, "yes", false, "remove; without it, only say what would happen")
-	p.BoolVar(&o.Force, "force", false, "bar a name that the federation does not know, such as that of a cluster that has left")
-	p.StringSliceVar(&o.Drop, "drop", nil, "what of an author's values ends with it: policies (with their residency rules), admissions, or both")
+	p.BoolVar(&o.Force, "force", false, "permanently block a name that the federation does not know, such as that of a cluster that has left")
+	p.StringSliceVar(&o.Drop, "drop", nil, "what to delete together with a removed author: policies (with their residency rules), admissions, or both")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }

@@ -23,12 +23,12 @@ func consoleCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "console",
 		Short: "Open the web console of a cluster",
-		Long: `Opens the read-only web console, which shows the federation as one cluster sees it.
+		Long: `Open the read-only web console, which shows the federation as one cluster sees it.
 
 The command listens on 127.0.0.1 and forwards to the leading operator through the API
-server, until you press Ctrl-C. It follows a change of leader. You need get on the Lease
-causeway-operator and create on pods/portforward. While it runs, other users of your
-machine can see the console too.`,
+server, until you press Ctrl-C. It follows a change of leader. You need the RBAC
+permissions get on the Lease causeway-operator and create on pods/portforward. While it
+runs, other users of your machine can see the console too.`,
 		Example: `  causewayctl console --context eu-west
   # On a fixed port, for bookmarks and SSH tunnels:
   causewayctl console --port 8082 --open=false`,

@@ -53,14 +53,17 @@ func drainCommand(f *flags) *cobra.Command {
 of the federation follow the drain until you run "causewayctl undrain", or until the
 time given with --for has passed. A drain of a zone takes its gateways and pods out of use.
 
-The command first prints what will move, and has the clusters that would gain calls checked
-for up to 5 s. It refuses a drain that would leave a service without eligible endpoints,
-send it to a cluster that fails, or leave a cluster without gateways. --except leaves such
-a service where it is, and --force drops all these guards.
+The command first prints what will move. It then runs a preflight check, which tests the
+clusters that would receive the calls for up to 5 s. It refuses a drain that would leave a
+service without eligible endpoints, send its calls to a cluster that fails, or leave a
+cluster without gateways. Use --except to leave such a service where it is, or --force to
+skip all these checks.
 
-It creates a Drain object, which records your user name and the reason, or reuses an equal
-one that lasts as long. With --wait it returns when no share, call or connection is left,
-and exits with 1 if the moved callers fare worse, or if a headless service has pods there.`,
+The command creates a Drain object, which records your user name and the reason. If an
+equal Drain exists that lasts as long, the command reuses it. With --wait, the command
+returns once nothing is routed to the drained location and no call or connection is left
+there. It then exits with 1 if the moved calls get worse answers than before, or if a
+headless service still has pods there.`,
 		Example: `  causewayctl drain region us-east --for 2h --reason "network maintenance"
   causewayctl drain region us-east --except shop/orders-db --close-after 30s --wait
   causewayctl drain cluster us-east-2 --preview
@@ -82,15 +85,15 @@ and exits with 1 if the moved callers fare worse, or if a headless service has p
 	}
 	o.flags(cmd)
 	namespaceFlag(cmd, &namespace)
-	cmd.Flags().StringSliceVar(&except, "except", nil, "services that stay, at most 64; may be repeated")
+	cmd.Flags().StringSliceVar(&except, "except", nil, "services that are not drained, at most 64; may be repeated")
 	cmd.Flags().DurationVar(&o.ramp, "ramp", 0, "how long traffic takes to leave, 1s to 1h (default: each policy's spill.ramp)")
 	cmd.Flags().DurationVar(&o.returnRamp, "return-ramp", 0, "how long traffic takes to return, 1s to 1h (default: each policy's spill.ramp)")
-	cmd.Flags().DurationVar(&o.closeAfter, "close-after", 0, "how long connections stay before they are closed in a pause, 1s to 24h (default: the connection drain)")
+	cmd.Flags().DurationVar(&o.closeAfter, "close-after", 0, "how long open connections may stay before gateways close them at an idle moment, 1s to 24h (default: the connection drain)")
 	cmd.Flags().BoolVar(&o.wait, "wait", false, "show the progress, and return when no traffic is left")
 	cmd.Flags().DurationVar(&o.timeout, "timeout", 30*time.Minute, "time limit for --wait; the drain stays in force after it")
 	cmd.Flags().DurationVar(&o.hold, "for", 0, "how long the drain lasts, 1m to 720h (default: until undrain)")
 	cmd.Flags().StringVar(&o.reason, "reason", "", "reason to record in the Drain object")
-	cmd.Flags().BoolVar(&o.force, "force", false, "send no checks, and drain even if a service is left without a cluster that works, or the preview fails")
+	cmd.Flags().BoolVar(&o.force, "force", false, "skip the preflight check, and drain even if a service is left without a cluster that works, or the preview fails")
 	cmd.Flags().BoolVar(&o.preview, "preview", false, "only show what would move; exits with 2 if anything would")
 	return cmd
 }

@@ -26,12 +26,15 @@ func exportCommand(f *flags) *cobra.Command {
 cluster that has the namespace can then call NAME.NAMESPACE.svc.clusterset.local.
 
 With --health-check, the cluster's gateways check the Service's pods, and traffic leaves
-those that fail. The flags replace the export's check; without them it stays as it is.
-Give every cluster's export the same check.
+those that fail. These flags replace any health check that the export already has. Without
+them, the export keeps its check. Give every cluster's export the same check.
 
-With --primary-check, a promotion opens this cluster only when one of the pods is the primary.
+--primary-check is for a service that only one active cluster may serve. After
+"causewayctl promote", this cluster starts serving only when one of its pods passes that
+check as the primary.
 
-SERVICE is name or namespace/name. Of several, one that fails does not stop the others.`,
+SERVICE is name or namespace/name. If you name several and one fails, the command
+continues with the others.`,
 		Example: `  causewayctl export shop/checkout --context us-east
   causewayctl export -n shop frontend customer driver route
   causewayctl export shop/checkout --health-check HTTP --health-check-path /healthz
@@ -72,7 +75,8 @@ func unexportCommand(f *flags) *cobra.Command {
 		Long: `Delete a Service's ServiceExport, and wait until it is withdrawn. The Service itself
 and the exports of other clusters stay.
 
-SERVICE is name or namespace/name. Of several, one that fails does not stop the others.`,
+SERVICE is name or namespace/name. If you name several and one fails, the command
+continues with the others.`,
 		Example: "  causewayctl unexport shop/checkout --context us-east",
 	}, func(ctx context.Context, kube client.Client, service client.ObjectKey) error {
 		existed, warnings, err := serviceexport.Unexport(ctx, kube, service)

@@ -17,13 +17,16 @@ func failbackCommand(f *flags) *cobra.Command {
 	timeout := applyTimeout
 	cmd := &cobra.Command{
 		Use:   "failback SERVICE",
-		Short: "Let traffic return to a cluster that is held after a failure",
-		Long: `Release the clusters that a RoutingPolicy with manual failback holds. They are checked first,
-and traffic then returns in steps. Nothing is released while one of them fails.
+		Short: "Let traffic return to a cluster that is awaiting failback",
+		Long: `Let traffic return to the clusters that are awaiting failback. Under a RoutingPolicy with
+manual failback, traffic stays away from a cluster that has failed until you run this
+command. Causeway first tests these clusters with a preflight check, and then returns
+traffic in steps. If one of them fails the check, traffic returns to none of them.
 
-The command raises spec.failback.release, which ends the holds of all the policy's services.
-If that is more than SERVICE, it asks for --all. --context is an author that has the policy.
-The role admin or edit in the service's namespace is enough.`,
+The command raises spec.failback.release, which starts the failback for all services of
+the policy. If that would affect other services than SERVICE, you must give --all. Set
+--context to an author (a cluster that may change the federation) that has the policy. You
+need only the role admin or edit in the service's namespace.`,
 		Example: "  causewayctl failback shop/checkout",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -47,8 +50,8 @@ The role admin or edit in the service's namespace is enough.`,
 		},
 	}
 	namespaceFlag(cmd, &namespace)
-	cmd.Flags().BoolVar(&r.All, "all", false, "also release the other services of the same policy")
-	cmd.Flags().BoolVar(&r.SkipChecks, "skip-checks", false, "release even if a held cluster fails; one that goes on failing is held again")
+	cmd.Flags().BoolVar(&r.All, "all", false, "also fail back the other services of the same policy")
+	cmd.Flags().BoolVar(&r.SkipChecks, "skip-checks", false, "fail back without the preflight check; a cluster that keeps failing awaits failback again")
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }

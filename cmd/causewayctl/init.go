@@ -24,9 +24,10 @@ The cluster needs cert-manager and a persistent volume. Nothing is changed if so
 is missing. After an interruption or a timeout, run the command again: it keeps the
 values of the earlier run, unless you give others.
 
-With --restore, the command brings a lost founder back from the file of "causewayctl
-backup", in a cluster without Causeway and at any addresses. The other clusters reconnect
-by themselves. What the founder has changed or admitted since the backup is lost.`,
+With --restore, the command restores a lost founder (the federation's first cluster) from
+a file that "causewayctl backup" wrote. The new cluster must not have Causeway installed,
+and may have different addresses. The other clusters reconnect by themselves. What the
+founder has changed or admitted since the backup is lost.`,
 		Example: `  causewayctl init --context us-east --federation prod --image-repository registry.example.org/causeway
   # Without load balancers, and with nodes that have no region label:
   causewayctl init --context us-east --federation prod --expose NodePort --region us-east \

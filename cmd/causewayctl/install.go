@@ -29,7 +29,7 @@ func (i *installFlags) addTimeout(p *pflag.FlagSet, fallback time.Duration) {
 }
 
 func (i *installFlags) addChart(p *pflag.FlagSet, o *install.ChartOptions) {
-	p.Lookup("timeout").Usage += "; unless given, as much longer as gateway.peerWaitSeconds needs"
+	p.Lookup("timeout").Usage += "; the default is extended by the time that gateway.peerWaitSeconds needs"
 	p.BoolVar(&i.dryRun, "dry-run", false, "run the checks and change nothing; with -o yaml, print the objects")
 	p.StringVar(&o.ImageRepository, "image-repository", "", "prefix of the images causeway-operator and causeway-gateway, such as registry.example.org/causeway; a new installation needs it")
 	p.StringVar(&o.ImageTag, "image-tag", "", "tag of the images (default: the version of this program)")

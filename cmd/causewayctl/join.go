@@ -25,11 +25,11 @@ func joinCommand(f *flags) *cobra.Command {
 until it is ready. FILE holds the output of "causewayctl token create"; - is standard
 input. The token fixes the cluster's name, region and jurisdiction.
 
-The cluster needs cert-manager, and its pods must reach the inviter's gateways. This
-command uses no other cluster's API server. If the token is refused, or the inviter is
-not reached within --timeout, the command removes what it has installed, unless the
-cluster has keys or data from before. After an interruption or any other timeout, run it
-again, or undo it with "causewayctl leave".`,
+The cluster needs cert-manager, and its pods must reach the gateways of the inviter, which
+is the cluster that created the token. This command uses no other cluster's API server. If
+the token is refused, or the inviter is not reached within --timeout, the command removes
+what it has installed, unless the cluster has keys or data from before. After an
+interruption or any other timeout, run it again, or undo it with "causewayctl leave".`,
 		Example: `  causewayctl join --context eu-west --image-repository registry.example.org/causeway token
   # A cluster that accepts no connections:
   causewayctl join --context on-prem --expose Outbound --image-repository registry.example.org/causeway token`,

@@ -29,9 +29,10 @@ func latencyCommand(f *flags) *cobra.Command {
 in milliseconds, followed by the pairs that need attention. A federation of more than
 eight regions gets a list of pairs instead of the matrix.
 
-A pair is Slow at half again its usual round trip of the last hour and 10 ms more, Lossy
-from 1 % of retransmissions, Partial or Down if some or all of its links are down, and
-Stale if its source has stopped reporting. A time with ~ is an estimate.`,
+A pair of regions is Slow if its round-trip time is at least 1.5 times its baseline of the
+last hour, and at least 10 ms above it. It is Lossy if at least 1 % of its TCP segments
+are retransmitted. It is Partial if some of its links are down, Down if all are, and Stale
+if the source region has stopped reporting. A time marked with ~ is an estimate.`,
 		Example: `  causewayctl latency --context eu-west
   causewayctl latency --watch
   causewayctl latency --list`,
@@ -51,7 +52,7 @@ Stale if its source has stopped reporting. A time with ~ is an estimate.`,
 			return watchLatency(cmd.Context(), f, latency, interval, show, cmd.ErrOrStderr())
 		},
 	}
-	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "show it again and again, until Ctrl-C")
+	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "keep updating the output until you press Ctrl-C")
 	cmd.Flags().DurationVar(&interval, "interval", 2*time.Second, "time between updates of --watch")
 	cmd.Flags().BoolVar(&list, "list", false, "print a line for each pair, with loss and age, instead of the matrix")
 	return cmd

@@ -22,8 +22,9 @@ deleted. If those commands created them, so are the CRDs and the namespace, with
 you have put into it. Your ServiceExports and RoutingPolicies stay, with their CRDs,
 unless you give --purge. CRDs of the MCS API that were there before always stay.
 
-While other members depend on this cluster, because it is the only author or runs a voting
-member of the built-in store, the command changes nothing and says how to hand over.
+Other members depend on this cluster if it is the only author (a cluster that may change
+the federation), or if it runs a voting member of the built-in policy store. In that case
+the command changes nothing, and tells you how to hand these roles over.
 
 After an interruption, run the command again. To come back, the cluster needs a new token.`,
 		Example: "  causewayctl leave --context eu-west",
@@ -44,6 +45,6 @@ After an interruption, run the command again. To come back, the cluster needs a 
 	}
 	i.addTimeout(cmd.Flags(), 5*time.Minute)
 	cmd.Flags().BoolVar(&o.Force, "force", false, "leave although other members depend on this cluster")
-	cmd.Flags().BoolVar(&o.Purge, "purge", false, "also delete the CRDs that hold your ServiceExports and RoutingPolicies, and those with them")
+	cmd.Flags().BoolVar(&o.Purge, "purge", false, "also delete your ServiceExports and RoutingPolicies, and their CRDs")
 	return cmd
 }

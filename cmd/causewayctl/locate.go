@@ -20,12 +20,13 @@ func clusterLocateCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "locate NAME [--region REGION] [--jurisdiction JURISDICTION]",
 		Short: "Change where residency rules place a cluster",
-		Long: `Change the region or the jurisdiction by which residency rules judge a cluster, in every
-member at once. --context is an author. What you leave out stays as it is.
+		Long: `Change the region or the jurisdiction that residency rules use for a cluster. The change
+applies in every member at once. Set --context to an author (a cluster that may change the
+federation). A value whose flag you leave out stays as it is.
 
-A cluster that registers another region than this one is placed nowhere, and fails every
-residency rule. After changing the region, run "causewayctl upgrade" in that cluster with
---set cluster.region.`,
+If the region that a cluster registers differs from the one set with this command, the
+cluster has no location and fails every residency rule. After changing the region, run
+"causewayctl upgrade" in that cluster with --set cluster.region.`,
 		Example: "  causewayctl cluster locate london --jurisdiction UK --context us-east",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -63,7 +64,7 @@ residency rule. After changing the region, run "causewayctl upgrade" in that clu
 	}
 	p := cmd.Flags()
 	p.StringVar(&region, "region", "", "the cluster's region")
-	p.StringVar(&jurisdiction, "jurisdiction", "", "its legal area, such as EU; empty is none")
+	p.StringVar(&jurisdiction, "jurisdiction", "", "the cluster's legal area, such as EU; an empty value means none")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }

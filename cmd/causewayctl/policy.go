@@ -15,10 +15,11 @@ import (
 func policyCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "policy",
-		Short: "List all authors' policies, and adopt or delete another's",
-		Long: `List the policies of all authors, and adopt or delete one that another author has
-published. That author may be down, removed or gone: its policies stay in force until
-you do. Change and delete this cluster's own policies with kubectl.`,
+		Short: "List all policies, and adopt or delete one that another cluster published",
+		Long: `List the policies of all authors (the clusters that may change the federation), and adopt
+or delete a policy that another author has published. This works even if that author is
+down, was removed or has left. Its policies stay in force until you adopt or delete them.
+Change and delete this cluster's own policies with kubectl.`,
 		Example: "  causewayctl policy list --context eu-west\n  causewayctl policy adopt shop/checkout --context eu-west",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -32,7 +33,8 @@ func policyListCommand(f *flags) *cobra.Command {
 		Use:   "list",
 		Short: "List the policies, defaults, export rules and drains of all authors",
 		Long: `List the policies, defaults, export rules and drains of all authors, as this cluster sees
-them. KEPT BY names the author that has inherited a value from an origin that has gone.`,
+them. If the cluster that published an entry is gone, the column KEPT BY names the author
+that inherited the entry.`,
 		Example: "  causewayctl policy list --context eu-west",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -71,13 +73,14 @@ func policyAdoptCommand(f *flags) *cobra.Command {
 	return policyChange(f, &cobra.Command{
 		Use:   "adopt NAMESPACE/NAME",
 		Short: "Make another author's policy this cluster's own",
-		Long: `Make another author's policy this cluster's own. The command creates a RoutingPolicy that
-asks the same as the version in force, waits until it is published, and then deletes the
+		Long: `Make another author's policy this cluster's own. The command creates a RoutingPolicy with
+the same rules as the version in force, waits until it is published, and then deletes the
 other author's. Its residency rule holds throughout. The rollout plan is not copied, and
 the policy becomes the youngest, so it loses a conflict with any other.
 
 If this cluster has a RoutingPolicy of that name already, that one takes over, provided
-that it keeps the residency rule. In the origin, the policy shows the reason Superseded.`,
+that it keeps the residency rule. In the cluster that first published it, the policy shows
+the reason Superseded.`,
 		Example: "  causewayctl policy adopt shop/checkout --context eu-west",
 	}, policyadopt.Adopt)
 }

@@ -17,24 +17,27 @@ func promoteCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "promote NAMESPACE/SERVICE --to CLUSTER",
 		Short: "Make another cluster the only one that serves a service",
-		Long: `Make another cluster the active one of a service whose RoutingPolicy has spec.active. The old
-cluster closes and ends its connections. The new one opens when the old one has
-acknowledged that, or when its lease has run out. The command prints each step. If it is
-interrupted, the promotion goes on, and the same command follows it again.
+		Long: `Change the active cluster of a service whose RoutingPolicy has spec.active. Only the
+active cluster serves such a service. All others are fenced: their gateways refuse its
+calls. The command first fences the old cluster, which ends its connections. The new
+cluster starts serving when the old one has confirmed that, or when the old one's lease
+(spec.active.lease) has run out. The command prints each step. If you interrupt it, the
+promotion continues, and you can run the same command to watch it again.
 
-While the old cluster serves, the new one's gateways first run the export's health check, or
-else dial its pods. If that fails, nothing is closed.
+While the old cluster is still serving, the new cluster's gateways run a preflight check:
+they run the export's health check or, if it has none, connect to its pods. If that fails,
+the old cluster keeps serving.
 
-If the export has a primary check, the new cluster opens only when a pod passes it: promote
-the database while the command waits. Without one, use --pause, which stops when no cluster
-serves. Promote the database then, and run the command again without --pause. See
-docs/guide/databases.md.
+If the export has a primary check, the new cluster starts serving only when a pod passes
+it, so promote the database while the command waits. Without one, use --pause, which stops
+the promotion once all clusters are fenced. Promote the database then, and run the command
+again without --pause. See docs/guide/databases.md.
 
 Each step raises spec.active.promotion, and an older manifest is refused from then
 on. Copy the cluster and the number into your manifest.
 
---context is the cluster that has the policy. If that cluster is down, any other author
-will do, and adopts the policy.`,
+Set --context to the cluster that has the policy. If that cluster is down, use any other
+author (a cluster that may change the federation), which then adopts the policy.`,
 		Example: "  causewayctl promote shop/orders-db --to eu-west --pause\n  causewayctl promote shop/orders-db --to eu-west",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -49,9 +52,9 @@ will do, and adopts the policy.`,
 	}
 	p := cmd.Flags()
 	p.StringVar(&r.To, "to", "", "the cluster that is to serve")
-	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster has closed, before the new one opens")
+	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster is fenced, before the new one starts serving")
 	p.BoolVar(&r.Adopt, "adopt", false, "adopt another author's policy, although that author is not known to be down")
-	p.BoolVar(&r.SkipDial, "skip-dial", false, "close a cluster that serves although the new one does not answer, or fails its health check, or although services that would follow it fail there")
+	p.BoolVar(&r.SkipDial, "skip-dial", false, "fence the serving cluster even if the new one does not answer, fails its health check, or fails the services that would move there with this one")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }
@@ -60,13 +63,15 @@ func unfenceCommand(f *flags) *cobra.Command {
 	timeout := amendTimeout
 	cmd := &cobra.Command{
 		Use:   "unfence NAMESPACE/SERVICE",
-		Short: "Let every exporter serve a service that had an active cluster",
-		Long: `Lift a fence that has outlived its policy. A fence stays when
-its RoutingPolicy is deleted or loses spec.active, because a prune must not open an old
-primary. Afterwards every exporter serves, so first unexport those that must not.
+		Short: "Let every exporting cluster serve a service that had one active cluster",
+		Long: `Let all exporting clusters serve a service that had one active cluster. The other clusters
+stay fenced when the RoutingPolicy is deleted or loses spec.active, so that an accidental
+deletion, such as a GitOps prune, cannot make an old primary serve again. This command
+lifts that fence. Before you run it, unexport the service from every cluster that must not
+serve it.
 
-It refuses while a RoutingPolicy still sets spec.active for the service. --context is any
-author.`,
+The command refuses while a RoutingPolicy still sets spec.active for the service. Set
+--context to any author (a cluster that may change the federation).`,
 		Example: "  causewayctl unfence shop/orders-db --context eu-west",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

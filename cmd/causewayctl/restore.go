@@ -19,7 +19,7 @@ type restoreFlags struct {
 }
 
 func (r *restoreFlags) add(p *pflag.FlagSet) {
-	p.StringVar(&r.file, "restore", "", "file of causewayctl backup: bring that founder back in this cluster, with its names, region and values")
+	p.StringVar(&r.file, "restore", "", "file written by causewayctl backup; restores the backed-up cluster in this one, with its names, region and chart values")
 	r.passphrase.addFlag(p)
 }
 

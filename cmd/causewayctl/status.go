@@ -16,7 +16,7 @@ import (
 // targetLegend explains the columns in which status and explain describe a serving cluster.
 const targetLegend = `  READY    ready endpoints / all endpoints in the serving cluster
   CAP      relative capacity: ready endpoints times the export's endpoint-weight
-  LOAD     share in use of the connections that the export's endpoint-connections allows
+  LOAD     connections in use, as a share of what the export's endpoint-connections allows
   ERRORS   share of recent calls that failed
   -        unknown, or not applicable`
 
@@ -30,8 +30,8 @@ other clusters, the links between regions, its own gateways, and where each impo
 service is routed. During a network fault the views differ, so query more than one cluster.
 With --namespace it shows only that namespace's services, and what concerns all services.
 
-  VERDICT  this cluster's conclusion about another one; FOR is how long it has held
-  SEEN     how long ago the latest evidence for the verdict arrived
+  VERDICT  status of another cluster as this one sees it; FOR is how long it has had it
+  SEEN     how long ago the latest evidence for that status arrived
   TABLE    version of a gateway's route table: 1/11 is table 11 of leader term 1
 ` + targetLegend,
 		Example: `  causewayctl status --context eu-west

@@ -76,10 +76,11 @@ func storeGrowCommand(s *storeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "grow CONTEXT CONTEXT",
 		Short: "Spread the built-in store and the authors over three regions",
-		Long: `Give the built-in store three members and make their clusters authors, so that the
-federation survives the loss of any region. --context is an author. The arguments are the
-contexts of two more members of the federation, whose gateways other clusters can reach.
-Use it again to replace a member that was lost or removed.
+		Long: `Grow the built-in policy store to three etcd members, so that the federation survives the
+loss of any region. The clusters that run them become authors, which may change the
+federation. Set --context to an existing author. The arguments are the contexts of two
+more clusters of the federation, whose gateways other clusters can reach. Run the command
+again to replace an etcd member that was lost or removed.
 
 The command checks all three clusters, changes their chart values, and waits for the
 operators. The gateways of a cluster that gets a member restart one at a time. The new members vote

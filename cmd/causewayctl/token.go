@@ -25,7 +25,8 @@ func tokenCommand(f *flags) *cobra.Command {
 		Use:   "token",
 		Short: "Invite clusters into the federation",
 		Long: `Create, list and revoke join tokens. A token admits one cluster, once, under the name and
-location that it was created for. Only an author of the federation can create one.`,
+location that it was created for. Only an author (a cluster that may change the
+federation) can create one.`,
 		Example: "  causewayctl token create --context us-east --cluster eu-west >token",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -48,10 +49,10 @@ func tokenCreateCommand(f *flags) *cobra.Command {
 		Long: `Print a token with which one cluster can join. Treat it like a password until it is used.
 This cluster keeps only its hash, so it cannot be shown again.
 
-The token fixes the newcomer's name, region and jurisdiction. Residency rules in every
+The token fixes the new cluster's name, region and jurisdiction. Residency rules in every
 member then use that location.
 
-With --replace, the newcomer takes the name of a cluster that is lost or shut down, and
+With --replace, the new cluster takes the name of a cluster that is lost or shut down, and
 by default its location. When the token is redeemed, all members stop trusting the old
 cluster, and the built-in store refuses its keys. Rules that name the cluster apply to the
 new one. If it was an author, so is the new one, and its policies stay in force.`,

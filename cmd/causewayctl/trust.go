@@ -139,10 +139,10 @@ give --ca, or --bundle and switch the issuer when this command tells you to.`,
 	p := cmd.Flags()
 	p.StringVar(&o.ca, "ca", "", "file with the issuer's new CA: PEM with its certificate, its chain up to the root and its key, or a cluster's file from causewayctl certs")
 	p.StringVar(&o.bundle, "bundle", "", "file with the new root's certificate, for an issuer that you switch yourself")
-	p.DurationVar(&o.grace, "grace", rotator.DefaultGrace, "how long open connections may keep the old key from being retired; they are reset afterwards")
+	p.DurationVar(&o.grace, "grace", rotator.DefaultGrace, "how long the rotation waits for open connections that use the old key before it resets them")
 	p.DurationVar(&o.timeout, "timeout", 15*time.Minute, "how long to watch; the rotation goes on afterwards")
 	p.BoolVar(&o.wait, "wait", true, "watch until the rotation has ended")
-	p.BoolVar(&o.abort, "abort", false, "take back a rotation that has not replaced a certificate yet")
+	p.BoolVar(&o.abort, "abort", false, "cancel a rotation that has not replaced a certificate yet")
 	return cmd
 }
 

@@ -24,8 +24,9 @@ deleted too. Your RoutingPolicies and ServiceExports are kept; only Causeway's f
 is removed from them. The built-in policy store's data and CA are kept as well, as by
 "helm uninstall"; "causewayctl leave" deletes them.
 
-While other members depend on this cluster, because it is the only author or runs a voting
-member of the built-in store, the command changes nothing and says how to hand over.
+Other members depend on this cluster if it is the only author (a cluster that may change
+the federation), or if it runs a voting member of the built-in policy store. In that case
+the command changes nothing, and tells you how to hand these roles over.
 
 The Helm chart does this by itself on "helm uninstall". Without Helm, run this command
 first, then "kubectl delete -k" on config/dns, config/gateway, config/operator and

@@ -25,9 +25,9 @@ workloads, whose pods are replaced one by one. The command stops at the first cl
 that does not become ready.
 
 The command refuses to skip a release. It lists each object whose behaviour this version
-changes, with the manifests that keep it, and stops until you have applied them or give
---accept-changes. --dry-run only prints that list, also for an installation that is no
-Helm release.
+changes, with the manifests that preserve the old behaviour, and stops until you have
+applied them or give --accept-changes. --dry-run only prints that list, also for an
+installation that is no Helm release.
 
 A cluster keeps the chart values that were set, unless you give others; only the image
 tag follows the version. Without a change of version, the command just applies your

@@ -1,7 +1,7 @@
 # Every key with its default. docs/reference/chart-values.md is written from the comments
 # here by `make generate`; values.schema.json refuses a key that is not here.
 
-# For an umbrella chart's `condition: causeway.enabled`.
+# Lets an umbrella chart turn Causeway on or off with `condition: causeway.enabled`.
 enabled: true
 
 image:
@@ -28,9 +28,9 @@ podUser: ""
 # Extra labels for every object of the chart.
 commonLabels: {}
 tenantLabels:
-  # Labels for what the operator creates in other namespaces: ServiceImports, their Services and EndpointSlices, and EffectivePolicies. At most 32. For admission rules that require a label.
+  # Labels that the operator puts on the objects that it creates in other namespaces: ServiceImports, their Services and EndpointSlices, and EffectivePolicies. At most 32. Use them if an admission rule requires a label.
   fixed: {}
-  # Keys of labels that those objects copy from their namespace, if it has them; they win over fixed. At most 32.
+  # Keys of the labels that the operator copies from a namespace to the objects that it creates there. They override tenantLabels.fixed. At most 32.
   fromNamespace: []
 
 certManager:
@@ -45,7 +45,7 @@ meshFederation:
 federation:
   # Name that all members share, a DNS label. Required.
   name: ""
-  # status.reference of a member's MeshFederation. A cluster that has it never founds a federation. Empty: the one that causewayctl has recorded under global.causewayReference, if any.
+  # The addresses and root certificates of an existing federation, copied from status.reference of a member's MeshFederation. A cluster that has this value never starts a new federation. Empty: the one that causewayctl has recorded under global.causewayReference, if any.
   reference: {}
   # The federation's clusters, each with `name` and `region`, and optionally `jurisdiction`, `author`, `voter`, `secretHash`, `revision`, `replace` and `removed`; see docs/reference/gitops.md#declared-members. Empty: causewayctl manages them.
   members: []
@@ -56,9 +56,9 @@ cluster:
   region: ""
   # Failure domain within the region. Empty: unknown.
   zone: ""
-  # Legal area of this cluster, for example EU. Residency rules use what the authors have signed, or authority.locations; `causewayctl cluster locate` changes that. Empty: unknown.
+  # Legal area of this cluster, for example EU. Residency rules do not read this value. They use authority.locations, or the location that an author (a cluster that may change the federation) has signed, which `causewayctl cluster locate` changes. Empty: unknown.
   jurisdiction: ""
-  # Tells this cluster from another one of the same name. `causewayctl init --restore` sets it to that of the original: keep it then. Empty: the UID of the namespace kube-system.
+  # Distinguishes this cluster from another one of the same name. `causewayctl init --restore` sets it to the ID of the cluster that was backed up. Do not change it afterwards. Empty: the UID of the namespace kube-system.
   instanceID: ""
 # SPIFFE trust domain of this cluster's certificates, without the scheme, for example mesh.example.org. Required unless issuer.create is true; the default then is `<cluster>.<federation>.causeway.internal`.
 trustDomain: ""
@@ -75,7 +75,7 @@ policyStore:
   # Has no effect: unsigned values in the policy store are always ignored.
   unsignedValues: Refuse
 join:
-  # Secret in causeway-system whose key `token` holds the output of `causewayctl token create`, or whose key `secret` holds a declared secret. With the built-in store, policyStore.endpoints then stays empty. Empty: causeway-join with federation.members, and else none.
+  # Secret in causeway-system whose key `token` holds the output of `causewayctl token create`, or whose key `secret` holds the secret whose hash is in federation.members. With the built-in store, policyStore.endpoints then stays empty. Empty: causeway-join if federation.members is set, and otherwise none.
   tokenSecretName: ""
 issuer:
   # Whether cert-manager creates a root CA for this cluster alone, in the Secret causeway-root, and an Issuer with it. Leave issuerRef.name empty then.
@@ -83,27 +83,27 @@ issuer:
 issuerRef:
   # cert-manager issuer of the operator's and the gateways' certificates. Required unless issuer.create is true.
   name: ""
-  # Issuer (in causeway-system), the kind of an external issuer, or ClusterIssuer, from which every namespace can get a mesh certificate.
+  # The issuer's kind: Issuer (in causeway-system), ClusterIssuer, or the kind of an external issuer. With a ClusterIssuer, every namespace can get a mesh certificate.
   kind: Issuer
   # The issuer's API group.
   group: cert-manager.io
-# Members to contact before the policy store has been read, and further addresses of the built-in store while it is lost. Each has `cluster` and `addresses`; one in another trust domain also has `trustDomain` and `bundle` (PEM).
+# Members that this cluster contacts before it has read the policy store. If it loses its connection to the built-in store, it also looks for the store at their addresses. Each has `cluster` and `addresses`; one in another trust domain also has `trustDomain` and `bundle` (PEM).
 seeds: []
 # CA certificates of other trust domains, each with `trustDomain` and `pem`. A CA is trusted only for its own domain.
 trustBundles: []
 authority:
-  # Clusters whose policies, drains and admissions this cluster follows, whatever `causewayctl authors` has published. Empty: those published, else those of the join token, else all members.
+  # Clusters whose policies, drains and admissions this cluster follows, overriding the signed list of authors that `causewayctl authors` publishes. Empty: that signed list, or else the authors in the join token, or else all members.
   authors: []
-  # Location of each cluster, with `cluster`, `region` and `jurisdiction`. Use the same list in every member. An entry wins over the cluster's admission; a cluster that has neither fails every residency rule.
+  # Location of each cluster, with `cluster`, `region` and `jurisdiction`. Use the same list in every member. An entry overrides the location with which the cluster was admitted. A cluster that has neither fails every residency rule.
   locations: []
-# In an author: the clusters that alone may export from a namespace, as `{namespace, clusters}`; see docs/reference/access.md. Empty: every member may export from every namespace.
+# Limits which clusters may export from a namespace, as entries `{namespace, clusters}`. Set it in an author (a cluster that may change the federation); see docs/reference/access.md. Empty: every member may export from every namespace.
 exporters: []
 # Routing rules for services without a RoutingPolicy. It takes the fields of a RoutingPolicy's spec, except targets and rollout; see docs/reference/policies.md.
 defaults: {}
 identity:
   # Lifetime of certificates, 1h to 2160h.
   duration: 24h
-  # How long before expiry certificates are renewed, and so how long cert-manager may be down. Must be shorter than duration. 96h, with a duration of 168h, outlasts a long weekend.
+  # How long before expiry certificates are renewed, and so how long cert-manager may be down. Must be shorter than duration. For example, 96h with a duration of 168h lets cert-manager be down for a long weekend.
   renewBefore: 8h
   # Common name of the certificates, for issuers that require one, such as Vault. At most 64 characters. Empty: none.
   commonName: ""
@@ -132,14 +132,14 @@ operator:
     minAvailable: 1
 
 gateway:
-  # Number of replicas, 1 to 16. Other clusters reach each at its own address. With autoscaling, the least number.
+  # Number of replicas, 1 to 16. Other clusters reach each at its own address. With autoscaling, this is the minimum.
   replicas: 2
   autoscaling:
-    # Whether to create a HorizontalPodAutoscaler, which needs the metrics API. Not with expose.addresses or expose.nodePorts. See docs/reference/networks.md.
+    # Whether to create a HorizontalPodAutoscaler, which needs the metrics API. It cannot be combined with expose.addresses or expose.nodePorts. See docs/reference/networks.md.
     enabled: false
-    # The greatest number of replicas, up to 16.
+    # The maximum number of replicas, up to 16.
     maxReplicas: 8
-    # The average CPU use of a replica that the autoscaler aims at. On a busy node a gateway gets no more than its CPU request, so raise that above this value.
+    # The average CPU use of a replica that the autoscaler aims at. On a busy node a gateway gets no more than its CPU request, so set the request higher than this value.
     targetCPU: 700m
   # Whether the gateways relay tunnels between other members that cannot reach each other. See docs/reference/networks.md#transit.
   transit: false
@@ -158,7 +158,7 @@ gateway:
     annotations: {}
     # Further annotations for each replica's Service, one map for each replica in order, for example for static addresses. They override annotations.
     replicaAnnotations: []
-    # LoadBalancer only: one load balancer for all replicas, with the ports port, port + 1 and so on. It usually hides source addresses. Changing this changes the gateways' addresses.
+    # LoadBalancer only: one load balancer for all replicas, which gives each replica its own port, counting up from expose.port. It usually hides source addresses. Changing this changes the gateways' addresses.
     shared: false
     # CIDRs from which gateways accept a PROXY protocol header (version 1 or 2), at most 64: those of a load balancer that sends one. Empty: none.
     proxyProtocolFrom: []
@@ -177,11 +177,11 @@ gateway:
     annotations: {}
   # Seconds for which a gateway keeps accepting connections after SIGTERM, so that kube-proxy and peers can switch to another.
   shutdownDelaySeconds: 5
-  # Seconds after SIGTERM up to which that delay is extended while local clients still connect, 0 to 300.
+  # While local clients still connect after SIGTERM, the gateway extends shutdownDelaySeconds up to this many seconds, 0 to 300.
   maxShutdownDelaySeconds: 30
-  # Seconds that open connections get to finish after the delay.
+  # Seconds that open connections get to finish after the shutdown delay.
   drainSeconds: 30
-  # Seconds for which a new replica at most stays unready until other clusters have connected to it, 0 to 3600. Rolling updates and node drains wait meanwhile. Unused with expose.type None.
+  # Maximum seconds for which a new replica stays unready while it waits for other clusters to connect to it, 0 to 3600. Rolling updates and node drains wait meanwhile. Unused with expose.type None.
   peerWaitSeconds: 180
   # Seconds a replica must be ready before a rolling update goes on to the next. Kubernetes before 1.34 ignores it.
   minReadySeconds: 5
@@ -202,7 +202,7 @@ gateway:
   # Affinity of the pods. The chart also spreads them over nodes and zones.
   affinity: {}
   podDisruptionBudget:
-    # Replicas that must stay available during a voluntary disruption. With one replica, set 0, or node drains block. With several, 1 leaves it to maxUnavailable.
+    # Replicas that must stay available during a voluntary disruption. With one replica, set 0, or node drains block. With several replicas, the value 1 makes the chart use maxUnavailable instead.
     minAvailable: 1
     # Replicas that may be evicted at once, as a number or a percentage. It counts only while minAvailable is 1.
     maxUnavailable: 1
@@ -222,9 +222,9 @@ store:
   storageClass: ""
   # Size of that volume: the database's quota of 512 MiB, its log and snapshots. Cannot be changed here later.
   size: 4Gi
-  # False in the founder, which runs the first member. True in a cluster that runs a further one. `causewayctl store grow` sets it.
+  # Whether this cluster's etcd member joins an existing built-in store. It is false in the founder (the federation's first cluster), which runs the first member. `causewayctl store grow` sets it.
   join: false
-  # Founder only: the other clusters that run a member, at most 4. `causewayctl store grow` sets it. Removing a name does not remove a voting member.
+  # Only in the federation's first cluster: the other clusters that run a member of the built-in store, at most 4. `causewayctl store grow` sets it. Removing a name does not remove a voting member.
   members: []
   # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory.
   resources:
@@ -241,7 +241,7 @@ store:
   # Affinity of the pod.
   affinity: {}
   podDisruptionBudget:
-    # Whether to refuse the eviction of a voter while the other voters that answer are no majority and a service has an active cluster. With false its node drains, and such services may stop until the voter is back.
+    # Whether to block the eviction of this cluster's voting member if the store would lose its quorum and some service has an active cluster (spec.active). With false, the node can be drained, and such services may stop until the member is back.
     enabled: true
 
 dns:
@@ -251,7 +251,7 @@ dns:
   image: registry.k8s.io/coredns/coredns:v1.14.6
   # Replicas, 1 or more.
   replicas: 2
-  # Seconds for which clients may cache an answer, "no such name" included, 0 to 3600. A new export's name may take that much longer.
+  # Seconds for which clients may cache an answer, "no such name" included, 0 to 3600. The name of a new export may take that much longer to resolve.
   ttlSeconds: 1
   # Fixed address of the Service causeway-dns, for a forwarding rule that you manage yourself. Cannot be changed later. Empty: Kubernetes chooses.
   clusterIP: ""
@@ -327,7 +327,7 @@ tracing:
   protocol: http/protobuf
   # Share of connections, and of requests without a traceparent, that start a trace, 0 to 1. Other requests follow their traceparent's sampled flag.
   sampleRatio: 0.01
-  # Traces per second that one gateway starts at most, and that it continues at most, 1 to 1000000.
+  # Maximum traces per second that one gateway starts, and also the maximum that it continues from callers, 1 to 1000000.
   maxPerSecond: 100
   # Secret whose key `headers` holds the headers for the collector, as `name=value,name=value`. Empty: none.
   headersSecretName: ""
@@ -345,7 +345,7 @@ accessLog:
 hooks:
   # Whether `helm upgrade` stops, before it changes anything, if it would skip a release or change how an object behaves. The Job causeway-check-upgrade logs what to do.
   checkUpgrade: true
-  # The number of the installed release, such as 0.9.0, to accept the changes of behaviour that this check lists. It does not accept those of a later upgrade.
+  # Set this to the installed release, such as 0.9.0, to accept the changes of behaviour that hooks.checkUpgrade lists. The changes of a later upgrade must be accepted again.
   acceptChangesSince: ""
   # Whether `helm upgrade` first updates Causeway's CRDs. Helm itself never does.
   crds: true

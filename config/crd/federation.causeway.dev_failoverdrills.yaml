@@ -142,7 +142,8 @@ spec:
                       minimum: 1
                       type: integer
                     service:
-                      description: service is the service whose standbys get the request.
+                      description: service is the service whose standby clusters get
+                        the request.
                       properties:
                         name:
                           description: name is the service's name.
@@ -749,7 +750,7 @@ spec:
                               format: int64
                               type: integer
                             description: |-
-                              calls counts them by result: 2xx, 3xx, 401/403, 404/410, 429, other 4xx, failed, abandoned,
+                              calls counts the calls by result: 2xx, 3xx, 401/403, 404/410, 429, other 4xx, failed, abandoned,
                               and connected for TCP.
                             type: object
                           cluster:
@@ -761,7 +762,8 @@ spec:
                             format: int64
                             type: integer
                           p99US:
-                            description: p99US is the p99 of that time.
+                            description: p99US is the p99 of the time until the response
+                              began.
                             format: int64
                             type: integer
                           period:
@@ -790,26 +792,27 @@ spec:
                           of a port's checks.
                         properties:
                           check:
-                            description: check names the request that has fared worst.
+                            description: check names the request with the worst result.
                             type: string
                           cluster:
-                            description: cluster is the standby.
+                            description: cluster is the standby cluster that was checked.
                             type: string
                           failed:
                             description: failed is the number of those that failed.
                             format: int64
                             type: integer
                           finding:
-                            description: finding is what was wrong, or why the check
-                              was not sent.
+                            description: finding says how the check failed, or why
+                              the check was not sent.
                             type: string
                           result:
-                            description: result is Passed, Failed, NotChecked, Pending,
-                              or Answered for an empty request, which proves nothing.
+                            description: |-
+                              result is Passed, Failed, NotChecked, Pending, or Answered. Answered means that the standby
+                              answered an empty request, which does not show that the service works.
                             type: string
                           sent:
-                            description: sent is how often one gateway has sent it,
-                              before the fault or during it.
+                            description: sent is how often one gateway has sent the
+                              request, before the fault or during it.
                             format: int64
                             type: integer
                         required:

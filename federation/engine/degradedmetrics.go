@@ -19,10 +19,10 @@ func newDegradedMetrics(view func() *reconcile.View) *degradedMetrics {
 	return &degradedMetrics{
 		view:     view,
 		here:     desc("causeway_engine_degraded_ratio", "Share of a degraded cluster's calls, packets, probes or endpoints that have the symptom. Absent while the cluster is not degraded.", "symptom"),
-		there:    desc("causeway_engine_degraded_alternative_ratio", "Share that has a degraded cluster's symptom in the cluster that does better. Absent if none is known to.", "symptom", "alternative"),
-		moved:    desc("causeway_engine_degraded_moved_ratio", "Share of a degraded cluster's calls that goes elsewhere first."),
+		there:    desc("causeway_engine_degraded_alternative_ratio", "The value of causeway_engine_degraded_ratio for the same symptom in a healthier cluster, for comparison. Absent if no healthier cluster is known.", "symptom", "alternative"),
+		moved:    desc("causeway_engine_degraded_moved_ratio", "Share of a degraded cluster's calls that gateways now send to another cluster first."),
 		kept:     desc("causeway_engine_degraded_traffic_ratio", "Share of a service port's new calls that still goes to a degraded cluster first."),
-		advisory: desc("causeway_engine_degraded_advisory", "1 while a degraded cluster's calls have changed but do not fail, with the setting that would move them. Otherwise absent.", "needs"),
+		advisory: desc("causeway_engine_degraded_advisory", "1 while a degraded cluster answers differently than before but its calls do not fail. The label needs names the policy setting that would move the calls. Otherwise absent.", "needs"),
 	}
 }
 

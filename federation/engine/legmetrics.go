@@ -20,7 +20,7 @@ func newLegMetrics() legMetrics {
 		return prometheus.NewDesc(name, help, []string{"from", "to"}, nil)
 	}
 	return legMetrics{
-		rtt: desc("causeway_engine_region_rtt_seconds", "Smoothed round trip from one region's gateways to another's, as the former measure it."),
+		rtt: desc("causeway_engine_region_rtt_seconds", "Smoothed round-trip time from one region's gateways to another's, as measured in the source region."),
 		estimate: desc("causeway_engine_region_rtt_estimate_seconds",
 			"Round trip between two regions that no gateways measure, estimated from network coordinates to within about 10 %."),
 		jitter: desc("causeway_engine_region_jitter_seconds", "Smoothed deviation of the round trip from one region to another."),

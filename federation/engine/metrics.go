@@ -48,7 +48,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 	m := &metrics{
 		view: newViewMetrics(), recoveries: newRecoveryMetrics(), panics: newPanicReports(), counted: map[reconcile.Failover]bool{},
 		rounds: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "causeway_engine_round_seconds", Help: "Time of one round: verdicts, routing, publication.",
+			Name: "causeway_engine_round_seconds", Help: "Time that the operator takes for one pass of updating cluster statuses, computing routes and publishing them.",
 			Buckets: prometheus.ExponentialBuckets(0.0001, 4, 8),
 		}),
 		failovers: prometheus.NewCounterVec(prometheus.CounterOpts{

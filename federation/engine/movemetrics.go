@@ -17,8 +17,8 @@ type moveMetrics struct {
 func newMoveMetrics(view func() *reconcile.View) *moveMetrics {
 	return &moveMetrics{
 		view:   view,
-		failed: prometheus.NewDesc("causeway_engine_destination_failed_state", "1 while a drill, a check or real calls say that a cluster fails a service port. Otherwise absent.", []string{"service", "peer", "evidence"}, nil),
-		held:   prometheus.NewDesc("causeway_engine_failback_held_seconds", "Time for which manual failback has held a service's traffic away from a cluster. Absent without a hold.", []string{"service", "peer"}, nil),
+		failed: prometheus.NewDesc("causeway_engine_destination_failed_state", "1 while a drill, a preflight check or real calls show that a service port fails in a cluster. Otherwise absent.", []string{"service", "peer", "evidence"}, nil),
+		held:   prometheus.NewDesc("causeway_engine_failback_held_seconds", "How long a cluster has been awaiting a manual failback for a service. Absent if it is not awaiting one.", []string{"service", "peer"}, nil),
 	}
 }
 

@@ -17,7 +17,7 @@ type panicReports struct {
 
 func newPanicReports() *panicReports {
 	return &panicReports{logged: rate.Sometimes{First: 3, Interval: 10 * time.Second}, total: prometheus.NewCounter(prometheus.CounterOpts{
-		Name: "causeway_engine_panics_total", Help: "Panics that were contained to one service or one route. The log has the stack.",
+		Name: "causeway_engine_panics_total", Help: "Panics from which the operator recovered, each affecting only one service or one route. The log has the stack trace.",
 	})}
 }
 

@@ -96,7 +96,7 @@ func newCertificateMetrics(certificates func() explain.Certificates) certificate
 	return certificateMetrics{
 		certificates: certificates,
 		expiry:       prometheus.NewDesc("causeway_engine_certificate_expiry_timestamp_seconds", "When a certificate that this cluster depends on expires, in Unix time.", labels, nil),
-		used:         prometheus.NewDesc("causeway_engine_certificate_lifetime_used_ratio", "The part of that certificate's life that has passed.", labels, nil),
+		used:         prometheus.NewDesc("causeway_engine_certificate_lifetime_used_ratio", "Share of a certificate's lifetime that has passed.", labels, nil),
 	}
 }
 

@@ -81,11 +81,11 @@ func newMetrics(reg prometheus.Registerer, held func() float64) (*metrics, error
 		}, held),
 		superseded: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "causeway_gossip_superseded_total",
-			Help: "Times that a peer proved a newer leader of our own cluster.",
+			Help: "Times that a peer showed this operator that its own cluster has a newer leader.",
 		}),
 		throttled: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gossip_throttled_total",
-			Help: "Times that a peer sent frames faster than its budget and was read no further for a while.",
+			Help: "Times that the operator paused reading from a peer because the peer exceeded its rate limit for frames.",
 		}, []string{"cluster"}),
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gossip_payload_bytes_total",
@@ -93,7 +93,7 @@ func newMetrics(reg prometheus.Registerer, held func() float64) (*metrics, error
 		}, []string{"direction"}),
 		unsaid: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "causeway_gossip_unsigned_statements_total",
-			Help: "Times that a statement of our own could not be signed and was not sent.",
+			Help: "Times that this operator could not sign one of its own gossip messages, and so did not send it.",
 		}),
 		skew: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "causeway_gossip_clock_skew_seconds",

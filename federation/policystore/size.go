@@ -16,7 +16,7 @@ func newSizeMetrics() sizeMetrics {
 		}),
 		quota: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "causeway_policystore_quota_bytes",
-			Help: "Quota of that member; 0 if its version of etcd does not report one.",
+			Help: "Database quota of the store's member that answered last; 0 if its version of etcd does not report one.",
 		}),
 	}
 }

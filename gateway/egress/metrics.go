@@ -12,13 +12,13 @@ type metrics struct {
 func newMetrics(reg prometheus.Registerer) metrics {
 	m := metrics{
 		clients: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "causeway_gateway_http_clients_total", Help: "Clients of services whose appProtocol promises HTTP, by what they spoke: http1, http2 or opaque, which is carried unread.",
+			Name: "causeway_gateway_http_clients_total", Help: "Clients of services whose appProtocol declares HTTP, by the protocol that they used: http1, http2, or opaque, which the gateway forwards without parsing.",
 		}, []string{"service", "protocol"}),
 		retired: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_retired_connections_total", Help: "Established connections closed after a drain or failback, by the cluster that served them.",
 		}, []string{"service", "cluster"}),
 		paced: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "causeway_gateway_paced_connections", Help: "Bulk connections that are held to their share of the bandwidth with a cluster, by direction (in is from it).",
+			Name: "causeway_gateway_paced_connections", Help: "Bulk connections that the gateway limits to their share of the bandwidth with another cluster, by direction (in is from that cluster).",
 		}, []string{"cluster", "direction"}),
 	}
 	if reg != nil {

@@ -35,7 +35,7 @@ type shedCount struct {
 func newCPUShed(reg prometheus.Registerer, now func() time.Duration) *cpuShed {
 	total := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
 		Name: "causeway_gateway_cpu_shed_total",
-		Help: "Calls that were refused because a gateway is short of CPU: this one if peer is empty, and else those of that cluster.",
+		Help: "Calls that were refused because a gateway is short of CPU. If peer is empty, it was this gateway. Otherwise it was a gateway of that cluster.",
 	}, []string{"service", "peer"})
 	total.WithLabelValues("", "") // so that the metric exists before the first refusal
 	return &cpuShed{now: now, total: total, recent: map[shedKind]*shedCount{}}

@@ -55,7 +55,7 @@ func New(reg prometheus.Registerer, log *slog.Logger) *Recorder {
 			Name: "causeway_egress_attempts_total", Help: "Attempts to reach a target cluster, by outcome.",
 		}, []string{"cluster", "outcome"}),
 		connect: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "causeway_egress_connect_seconds", Help: "From accepting a client to an endpoint's acceptance.",
+			Name: "causeway_egress_connect_seconds", Help: "Time from when the gateway accepts a client's connection until an endpoint accepts it.",
 			Buckets: []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .2, .4, .8, 1.6, 3.2},
 		}, []string{"cluster"}),
 		bytes: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -228,7 +228,7 @@ func newForbidden() *prometheus.CounterVec {
 func newOverShare(reg prometheus.Registerer) *prometheus.CounterVec {
 	counter := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
 		Name: "causeway_gateway_over_share_total",
-		Help: "Calls that were refused because their service, or its namespace, holds its whole share of streams, memory or file descriptors. The service has no port here.",
+		Help: "Calls that the gateway refused because their service, or its namespace, already uses its whole share of streams, memory or file descriptors. The label service has no port.",
 	}, []string{"service"})
 	counter.WithLabelValues("") // so that the metric exists before the first refusal
 	return counter

@@ -30,7 +30,7 @@ type pacedPort struct {
 func newPaced(reg prometheus.Registerer, now func() time.Duration) *paced {
 	total := promauto.With(reg).NewCounterVec(prometheus.CounterOpts{
 		Name: "causeway_gateway_cpu_paced_seconds_total",
-		Help: "Time for which large transfers were held back because the gateway is short of CPU. Its rate is how many wait.",
+		Help: "Time for which the gateway delayed large transfers because it is short of CPU. Its rate is the average number of waiting transfers.",
 	}, []string{"service"})
 	total.WithLabelValues("") // so that the metric exists before the first wait
 	return &paced{now: now, total: total, recent: map[federation.ServicePort]*pacedPort{}}

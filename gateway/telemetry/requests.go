@@ -47,7 +47,7 @@ func newRequests(reg prometheus.Registerer, now func() time.Duration) *Requests 
 			Buckets: buckets,
 		}, []string{"service", "source_region", "target_region", "protocol"}),
 		responses: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "causeway_gateway_http_requests_total", Help: "HTTP requests by the cluster that was asked last and the class of the answer's status; none is no answer.",
+			Name: "causeway_gateway_http_requests_total", Help: "HTTP requests by the cluster of the last attempt and the class of the response status. The code none means that no response arrived.",
 		}, []string{"service", "cluster", "code"}),
 		totalLimit: newSeriesLimit(maxRequestSeries, 0), durationLimit: newSeriesLimit(maxDurationSeries, 0),
 		responseLimit: newSeriesLimit(maxResponseSeries, 1),

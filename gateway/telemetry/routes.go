@@ -33,7 +33,7 @@ func newRoutes(reg prometheus.Registerer) *Routes {
 	r := &Routes{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_route_requests_total",
-			Help: "Ended requests to ports that have an HTTPRoute or GRPCRoute, by the rule that matched, the backend that it picked, and the class of the status; none where there is none.",
+			Help: "Finished requests to ports that have an HTTPRoute or GRPCRoute, by the matching rule, the chosen backend and the class of the status. A label is none if the request had no rule, backend or status.",
 		}, []string{"service", "rule", "backend", "code"}),
 		mirrored: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_mirrored_requests_total",

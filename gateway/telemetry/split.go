@@ -42,7 +42,7 @@ var partNames = [parts]string{"gateways", "link", "pod"}
 func newPartMetric() *prometheus.SummaryVec {
 	return prometheus.NewSummaryVec(prometheus.SummaryOpts{
 		Name: "causeway_gateway_try_part_seconds",
-		Help: "Time of local clients' tries until the answer began, by part: gateways, link, or pod. The pod's part is absent where it is unknown.",
+		Help: "Time from the start of a local client's attempt until the response began, split by where it was spent: gateways, link or pod. The part pod is absent if it is unknown.",
 	}, []string{"service", "source_region", "target_region", "part"})
 }
 

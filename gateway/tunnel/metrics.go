@@ -21,7 +21,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 			Name: "causeway_tunnel_dials_total", Help: "Tunnels dialled to peer gateways, by peer cluster, purpose and outcome.",
 		}, []string{"cluster", "purpose", "outcome"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "causeway_tunnel_dial_seconds", Help: "TCP connect and TLS handshake together, of those that succeeded.",
+			Name: "causeway_tunnel_dial_seconds", Help: "Duration of the TCP connect and the TLS handshake together, for tunnels that were dialled successfully.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .2, .4, .8, 1.6},
 		}, []string{"cluster"}),
 		unknown: prometheus.NewCounter(prometheus.CounterOpts{

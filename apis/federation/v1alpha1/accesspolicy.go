@@ -5,10 +5,11 @@ import (
 )
 
 // AccessPolicy says who may call the services that this cluster exports from the policy's
-// namespace. A call is allowed if any rule of any enforced policy that selects the service
-// matches it. An export that no enforced policy selects is closed if spec.access.default of the
-// MeshFederation is Deny, or if a NetworkPolicy isolates its pods. Otherwise it enforces the policies
-// of the service's other exporters, and is open if there are none.
+// namespace. A call is allowed if any rule of any enforced policy that selects the service matches
+// it. If no enforced policy selects an export, the gateways refuse all its calls if
+// spec.access.default of the MeshFederation is Deny, or if a NetworkPolicy isolates its pods.
+// Otherwise they enforce the policies of the other clusters that export the service, and allow all
+// calls if there are none.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
@@ -101,8 +102,9 @@ type AccessRule struct {
 	// +kubebuilder:validation:items:XValidation:rule="self.matches('^([*]|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$')",message="a cluster must be a member's name, or * for every member"
 	Clusters []string `json:"clusters,omitempty"`
 
-	// regions are the regions that the calling cluster may be in, by its admission or by
-	// spec.authority.locations of the MeshFederation. Default: any.
+	// regions are the regions that the calling cluster may be in. A cluster's region is the one with
+	// which it was admitted, or the one in spec.authority.locations of the MeshFederation. Default:
+	// any.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1

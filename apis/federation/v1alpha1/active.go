@@ -6,14 +6,14 @@ import (
 
 // ActiveCluster is the one cluster that serves a policy's targets.
 type ActiveCluster struct {
-	// cluster is the member that serves. Changing it is a promotion: the old cluster closes, and
-	// then this one opens.
+	// cluster is the member that serves. Changing it is a promotion: the old cluster is fenced, so
+	// that it refuses calls, and then this one starts serving.
 	// +required
 	Cluster ClusterName `json:"cluster"`
 
-	// promotion numbers the promotions, from 1. Another cluster opens only under a higher number,
-	// so an old manifest is refused. The fence stays when this policy is deleted, until
-	// `causewayctl unfence`.
+	// promotion numbers the promotions, from 1. Another cluster starts serving only if you raise this
+	// number, so an old manifest is refused. If you delete this policy, the other clusters stay fenced
+	// until you run `causewayctl unfence`.
 	// +optional
 	// +kubebuilder:default=1
 	// +kubebuilder:validation:Minimum=1
@@ -28,13 +28,14 @@ type ActiveCluster struct {
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('5s') && duration(self) <= duration('10m')",message="lease must lie between 5s and 10m"
 	Lease *metav1.Duration `json:"lease,omitempty"`
 
-	// paused keeps this cluster closed too, so that its database can be promoted first.
+	// paused keeps the new active cluster fenced too, so that no cluster serves while you promote its
+	// database.
 	// +optional
 	Paused bool `json:"paused,omitempty"`
 
-	// skipDial closes a cluster that serves although this one does not answer, or fails its
-	// health check, or although services that would follow it fail there. It is for a standby
-	// that works only once it is promoted, and waives no other guard.
+	// skipDial fences the serving cluster even if the new one does not answer, fails its health check,
+	// or fails the services that would move there with this one. Use it for a standby that works only
+	// once it is promoted. It skips no other safety check.
 	// +optional
 	SkipDial bool `json:"skipDial,omitempty"`
 }
@@ -44,15 +45,16 @@ type ActiveStatus struct {
 	// cluster is the active cluster of the published version.
 	Cluster ClusterName `json:"cluster"`
 
-	// promotion is the number of the published version.
+	// promotion is the value of spec.active.promotion in the published version.
 	// +optional
 	Promotion int32 `json:"promotion,omitempty"`
 
-	// phase is Closing (another cluster may still serve, or this one has yet to open), Paused (none
-	// serves), Open, or Unavailable (only this cluster may serve, and it cannot).
+	// phase is Closing (another cluster may still serve, or this one does not serve yet), Paused (no
+	// cluster serves), Open (this cluster serves), or Unavailable (only this cluster may serve, and it
+	// cannot).
 	Phase ActivePhase `json:"phase"`
 
-	// message says what is awaited.
+	// message says what the promotion is waiting for.
 	// +optional
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message,omitempty"`

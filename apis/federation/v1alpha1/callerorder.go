@@ -13,7 +13,7 @@ type CallerOrder struct {
 	// +required
 	From CallingClusters `json:"from"`
 
-	// regions is as at the policy's top level.
+	// regions is the order of regions for these callers. It works like spec.regions.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -21,7 +21,8 @@ type CallerOrder struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="each region may stand only once in regions"
 	Regions []RegionName `json:"regions,omitempty"`
 
-	// regionWeights is as at the policy's top level.
+	// regionWeights splits these callers' connections between regions. It works like
+	// spec.regionWeights.
 	// +optional
 	// +listType=map
 	// +listMapKey=region
@@ -29,7 +30,7 @@ type CallerOrder struct {
 	// +kubebuilder:validation:MaxItems=16
 	RegionWeights []RegionWeight `json:"regionWeights,omitempty"`
 
-	// clusters is as at the policy's top level.
+	// clusters is the order of clusters for these callers. It works like spec.clusters.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -37,7 +38,8 @@ type CallerOrder struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a == b))",message="each cluster may stand only once in clusters"
 	Clusters []ClusterName `json:"clusters,omitempty"`
 
-	// clusterWeights is as at the policy's top level.
+	// clusterWeights splits these callers' connections between clusters. It works like
+	// spec.clusterWeights.
 	// +optional
 	// +listType=map
 	// +listMapKey=cluster
@@ -45,7 +47,8 @@ type CallerOrder struct {
 	// +kubebuilder:validation:MaxItems=16
 	ClusterWeights []ClusterWeight `json:"clusterWeights,omitempty"`
 
-	// unlisted is as at the policy's top level, whose value is the default.
+	// unlisted says whether these callers may use clusters that this entry does not name. Default: the
+	// value of spec.unlisted.
 	// +optional
 	Unlisted UnlistedPlaces `json:"unlisted,omitempty"`
 }

@@ -8,7 +8,7 @@ const AnnotationDrillPaths = GroupName + "/drill-paths"
 //
 // +kubebuilder:validation:XValidation:rule="has(self.http) != has(self.grpc)",message="a check must have exactly one of http and grpc"
 type DrillCheck struct {
-	// service is the service whose standbys get the request.
+	// service is the service whose standby clusters get the request.
 	Service DrillService `json:"service"`
 
 	// port is the Service's port. Default: its only TCP port.
@@ -61,22 +61,23 @@ type DrillGRPCCheck struct {
 
 // DrillCheckResult is what one standby has made of a port's checks.
 type DrillCheckResult struct {
-	// cluster is the standby.
+	// cluster is the standby cluster that was checked.
 	Cluster string `json:"cluster"`
 
-	// check names the request that has fared worst.
+	// check names the request with the worst result.
 	Check string `json:"check"`
 
-	// result is Passed, Failed, NotChecked, Pending, or Answered for an empty request, which proves nothing.
+	// result is Passed, Failed, NotChecked, Pending, or Answered. Answered means that the standby
+	// answered an empty request, which does not show that the service works.
 	Result string `json:"result"`
 
-	// sent is how often one gateway has sent it, before the fault or during it.
+	// sent is how often one gateway has sent the request, before the fault or during it.
 	Sent int64 `json:"sent"`
 
 	// failed is the number of those that failed.
 	Failed int64 `json:"failed"`
 
-	// finding is what was wrong, or why the check was not sent.
+	// finding says how the check failed, or why the check was not sent.
 	// +optional
 	Finding string `json:"finding,omitempty"`
 }
@@ -89,7 +90,7 @@ type DrillAnswers struct {
 	// period is Before, During or After the fault.
 	Period string `json:"period"`
 
-	// calls counts them by result: 2xx, 3xx, 401/403, 404/410, 429, other 4xx, failed, abandoned,
+	// calls counts the calls by result: 2xx, 3xx, 401/403, 404/410, 429, other 4xx, failed, abandoned,
 	// and connected for TCP.
 	// +optional
 	Calls map[string]int64 `json:"calls,omitempty"`
@@ -98,7 +99,7 @@ type DrillAnswers struct {
 	// +optional
 	P50US int64 `json:"p50US,omitempty"`
 
-	// p99US is the p99 of that time.
+	// p99US is the p99 of the time until the response began.
 	// +optional
 	P99US int64 `json:"p99US,omitempty"`
 }

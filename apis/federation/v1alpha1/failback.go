@@ -17,41 +17,45 @@ const (
 
 // Failback says when traffic returns to a cluster that has failed.
 type Failback struct {
-	// mode Manual holds a cluster that has failed, as if it were drained, until it is released.
-	// A held cluster remains the last resort. Automatic returns after spill.dwell.
+	// mode is Manual or Automatic. With Manual, a cluster that has failed awaits failback: it gets
+	// calls only as a last resort until you run `causewayctl failback`. With Automatic, traffic
+	// returns once the cluster has been healthy for spill.dwell.
 	// +required
 	Mode FailbackMode `json:"mode"`
 
-	// after is how long a failure must last for the cluster to be held, 5s to 1h. Default: 10s.
+	// after is how long a failure must last before the cluster has to await a manual failback, 5s to
+	// 1h. Default: 10s.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))+$`
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('5s') && duration(self) <= duration('1h')",message="after must lie between 5s and 1h"
 	After *metav1.Duration `json:"after,omitempty"`
 
-	// release ends all holds of the policy's services when it is raised. `causewayctl failback`
-	// raises it. A lower number does nothing.
+	// release is a counter. When you raise it, traffic returns to all clusters that are awaiting
+	// failback for the policy's services. `causewayctl failback` raises it. Lowering it does nothing.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=2147483647
 	Release int32 `json:"release,omitempty"`
 
-	// skipChecks releases without checking the held clusters first.
+	// skipChecks returns traffic without a preflight check of the clusters that are awaiting failback.
 	// +optional
 	SkipChecks bool `json:"skipChecks,omitempty"`
 }
 
 // FailbackStatus is what became of spec.failback.release.
 type FailbackStatus struct {
-	// release is the highest number that was published.
+	// release is the highest value of spec.failback.release that the operator has published.
 	// +optional
 	Release int32 `json:"release,omitempty"`
 
-	// refused is the highest number that was refused. Only a higher one is tried.
+	// refused is the highest value of spec.failback.release that the operator has refused. To try
+	// again, set a higher one.
 	// +optional
 	Refused int32 `json:"refused,omitempty"`
 
-	// holds answers the annotation federation.causeway.dev/holds-request, and is absent without it.
+	// holds lists the clusters that are awaiting failback for the services of this namespace. It is
+	// present only if the policy has the annotation federation.causeway.dev/holds-request.
 	// +optional
 	Holds *NamespaceHolds `json:"holds,omitempty"`
 }
@@ -73,17 +77,18 @@ type NamespaceHolds struct {
 	// +optional
 	StoreConnected bool `json:"storeConnected,omitempty"`
 
-	// items are the first holds, by service.
+	// items has one entry for each service and cluster that is awaiting failback, sorted by service,
+	// up to the list's limit.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256
 	Items []ServiceHold `json:"items,omitempty"`
 
-	// more counts the holds that items leaves out.
+	// more counts the entries that did not fit into items.
 	// +optional
 	More int32 `json:"more,omitempty"`
 
-	// unheld are the first clusters that fail, and are not held.
+	// unheld lists the clusters that are failing but not awaiting failback, up to the list's limit.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=256
@@ -96,15 +101,15 @@ type UnheldCluster struct {
 	// +required
 	Service string `json:"service"`
 
-	// cluster is the one that fails.
+	// cluster is the cluster that is failing.
 	// +required
 	Cluster string `json:"cluster"`
 
-	// fault says how it fails.
+	// fault says how the cluster is failing.
 	// +required
 	Fault string `json:"fault"`
 
-	// reason is Pending, NeverServed or OverLimit.
+	// reason says why the cluster is not awaiting failback: Pending, NeverServed or OverLimit.
 	// +required
 	Reason string `json:"reason"`
 }
@@ -115,23 +120,23 @@ type ServiceHold struct {
 	// +required
 	Service string `json:"service"`
 
-	// cluster is held.
+	// cluster is the cluster that is awaiting failback.
 	// +required
 	Cluster string `json:"cluster"`
 
-	// policy governs the service, as "origin:namespace/name".
+	// policy is the RoutingPolicy that applies to the service, as "origin:namespace/name".
 	// +required
 	Policy string `json:"policy"`
 
-	// release is the number that the policy's spec.failback.release must exceed.
+	// release is the number that the policy's spec.failback.release must exceed for traffic to return.
 	// +optional
 	Release int32 `json:"release,omitempty"`
 
-	// since is when the hold began.
+	// since is when the cluster began to await failback.
 	// +optional
 	Since metav1.Time `json:"since,omitzero"`
 
-	// cause is the failure that began it.
+	// cause is the failure after which the cluster began to await failback.
 	// +optional
 	Cause string `json:"cause,omitempty"`
 

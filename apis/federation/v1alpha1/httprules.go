@@ -9,19 +9,19 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.timeout) || !has(self.perTryTimeout) || duration(self.perTryTimeout) <= duration(self.timeout)",message="perTryTimeout must not lie above timeout, which covers all tries"
 // +kubebuilder:validation:XValidation:rule="!has(self.timeout) || !has(self.retries) || !has(self.retries.backoff) || duration(self.retries.backoff) < duration(self.timeout)",message="retries.backoff must lie below timeout: no retry could begin in time"
 type HTTPRules struct {
-	// timeout limits a request from its headers to the end of its response, over all tries,
-	// 1ms to 24h. It covers streamed responses, such as server-sent events and gRPC streams,
-	// but not upgraded connections, such as WebSocket. A request that times out gets 504; a
-	// response that has already begun is cut off. Default: no limit.
+	// timeout limits a request from its headers to the end of its response, over all attempts, 1ms to
+	// 24h. It covers streamed responses, such as server-sent events and gRPC streams, but not upgraded
+	// connections, such as WebSocket. A request that times out gets 504; a response that has already
+	// begun is cut off. Default: no limit.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1ms') && duration(self) <= duration('24h')",message="timeout must lie between 1ms and 24h: leave it out for no bound"
 	Timeout *metav1.Duration `json:"timeout,omitempty"`
 
-	// perTryTimeout limits each try from the end of the request to the response headers, 1ms
-	// to 24h. A try that times out is retried if retries allows it; otherwise the request gets
-	// 504. Default: the gateway's --http-response-timeout.
+	// perTryTimeout limits each attempt from the end of the request to the response headers, 1ms to
+	// 24h. An attempt that times out is retried if retries allows it; otherwise the request gets 504.
+	// Default: the gateway's --http-response-timeout.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
@@ -42,8 +42,8 @@ type HTTPRules struct {
 	// +kubebuilder:validation:MaxItems=64
 	Reads *[]HTTPRead `json:"reads,omitempty"`
 
-	// session keeps the requests of one user at one pod, for as long as no failure, drain or
-	// rule speaks against that. Default: each request goes to any pod.
+	// session sends all requests of one user to the same pod, unless a failure, a drain or a routing
+	// rule moves them. Default: each request goes to any pod.
 	// +optional
 	Session *HTTPSession `json:"session,omitempty"`
 }
@@ -90,8 +90,9 @@ type HTTPSession struct {
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][-A-Za-z0-9_.]*$`
 	Header string `json:"header,omitempty"`
 
-	// cookie is the name of a cookie that the gateway sets. A cookie of that name that the
-	// application sets is left alone. Unlike a header, it keeps its pod when pods are added.
+	// cookie is the name of a cookie that the gateway sets. A cookie of that name that the application
+	// sets is left alone. Unlike a session by header, a session by cookie stays with its pod when pods
+	// are added.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Pattern=`^[A-Za-z0-9][-A-Za-z0-9_.]*$`
@@ -117,16 +118,16 @@ type HTTPSession struct {
 // HTTPRetries says when a request is sent again. Its fields are named as in Gateway API's
 // HTTPRouteRetry; each one that is left out has its default.
 type HTTPRetries struct {
-	// attempts is how many retries may follow the first try, 0 to 10. 0 turns retries off.
-	// Default 2.
+	// attempts is how many retries may follow the first attempt, 0 to 10. 0 turns retries off. Default
+	// 2.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=10
 	Attempts *int32 `json:"attempts,omitempty"`
 
-	// codes are the response statuses that are retried: at most 32 different ones, each from
-	// 400 to 599. Broken connections and tries that time out are retried whatever the list
-	// holds, so an empty list retries only those. Default [502, 503, 504].
+	// codes are the response statuses that are retried: at most 32 different ones, each from 400 to
+	// 599. Broken connections and attempts that time out are retried whatever the list holds, so an
+	// empty list retries only those. Default [502, 503, 504].
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32

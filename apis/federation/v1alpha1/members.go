@@ -16,7 +16,7 @@ type ReferencedAuthor struct {
 	// +required
 	Cluster ClusterName `json:"cluster"`
 
-	// addresses are its gateways.
+	// addresses are the addresses of the author's gateways.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -24,7 +24,8 @@ type ReferencedAuthor struct {
 	// +kubebuilder:validation:items:MaxLength=300
 	Addresses []string `json:"addresses"`
 
-	// roots are its root certificates, as PEM. They stay of use after a rotation.
+	// roots are the author's root certificates, as PEM. They remain usable after the author rotates
+	// its root.
 	// +required
 	// +kubebuilder:validation:MaxLength=8192
 	Roots string `json:"roots"`
@@ -38,9 +39,9 @@ type DeclaredMember struct {
 	// +required
 	Name ClusterName `json:"name"`
 
-	// revision orders the versions of this entry: raise it with every change. An entry with
-	// a lower revision than the one in force does nothing. Revision 1, the default, never
-	// dismisses or moves a cluster.
+	// revision orders the versions of this entry: raise it with every change. An entry with a lower
+	// revision than the one in force does nothing. An entry with revision 1, the default, never takes
+	// away a cluster's author role or changes its location.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=999999999999999
@@ -64,19 +65,20 @@ type DeclaredMember struct {
 	// +optional
 	Voter bool `json:"voter,omitempty"`
 
-	// secretHash is the SHA-256 of the secret with which the cluster joins, without a line end,
-	// in hexadecimal. A secret admits one root, as often as that asks. Removing or changing
-	// the hash revokes the secret for good, and removes no cluster.
+	// secretHash is the SHA-256 of the secret with which the cluster joins, without a line end, in
+	// hexadecimal. A secret is bound to the first root CA that uses it, and the cluster with that root
+	// may use it repeatedly. Removing or changing the hash revokes the secret permanently, but does
+	// not remove a cluster that has joined.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^[0-9a-f]{64}$`
 	SecretHash string `json:"secretHash,omitempty"`
 
-	// replace lets an unspent secret take the name from a cluster that no longer reaches the
-	// policy store.
+	// replace lets a new cluster, with a secret that has not been used yet, take over the name of a
+	// cluster that no longer reaches the policy store.
 	// +optional
 	Replace bool `json:"replace,omitempty"`
 
-	// removed takes the cluster out of the federation, and bars its name for good.
+	// removed takes the cluster out of the federation, and permanently blocks its name.
 	// +optional
 	Removed bool `json:"removed,omitempty"`
 }

@@ -14,7 +14,8 @@ type GatewayStatus struct {
 	// +optional
 	ReachedBy *int32 `json:"reachedBy,omitempty"`
 
-	// notReachedBy names the first 16 other clusters that have none and are not known to be down.
+	// notReachedBy names the first 16 other clusters that have no heartbeat connection to this replica
+	// and are not known to be down.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16

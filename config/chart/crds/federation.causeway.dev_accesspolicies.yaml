@@ -39,10 +39,11 @@ spec:
       openAPIV3Schema:
         description: |-
           AccessPolicy says who may call the services that this cluster exports from the policy's
-          namespace. A call is allowed if any rule of any enforced policy that selects the service
-          matches it. An export that no enforced policy selects is closed if spec.access.default of the
-          MeshFederation is Deny, or if a NetworkPolicy isolates its pods. Otherwise it enforces the policies
-          of the service's other exporters, and is open if there are none.
+          namespace. A call is allowed if any rule of any enforced policy that selects the service matches
+          it. If no enforced policy selects an export, the gateways refuse all its calls if
+          spec.access.default of the MeshFederation is Deny, or if a NetworkPolicy isolates its pods.
+          Otherwise they enforce the policies of the other clusters that export the service, and allow all
+          calls if there are none.
         properties:
           apiVersion:
             description: |-
@@ -113,8 +114,9 @@ spec:
                       x-kubernetes-list-type: set
                     regions:
                       description: |-
-                        regions are the regions that the calling cluster may be in, by its admission or by
-                        spec.authority.locations of the MeshFederation. Default: any.
+                        regions are the regions that the calling cluster may be in. A cluster's region is the one with
+                        which it was admitted, or the one in spec.authority.locations of the MeshFederation. Default:
+                        any.
                       items:
                         description: |-
                           RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'
@@ -233,8 +235,9 @@ spec:
                           x-kubernetes-list-type: set
                         regions:
                           description: |-
-                            regions are the regions that the calling cluster may be in, by its admission or by
-                            spec.authority.locations of the MeshFederation. Default: any.
+                            regions are the regions that the calling cluster may be in. A cluster's region is the one with
+                            which it was admitted, or the one in spec.authority.locations of the MeshFederation. Default:
+                            any.
                           items:
                             description: |-
                               RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'

@@ -241,7 +241,9 @@ spec:
                         calling clusters.
                       properties:
                         clusterWeights:
-                          description: clusterWeights is as at the policy's top level.
+                          description: |-
+                            clusterWeights splits these callers' connections between clusters. It works like
+                            spec.clusterWeights.
                           items:
                             description: ClusterWeight is a cluster's share of new
                               connections, beside the others' weights.
@@ -275,7 +277,8 @@ spec:
                           - cluster
                           x-kubernetes-list-type: map
                         clusters:
-                          description: clusters is as at the policy's top level.
+                          description: clusters is the order of clusters for these
+                            callers. It works like spec.clusters.
                           items:
                             description: ClusterName is a member's name.
                             maxLength: 63
@@ -334,7 +337,9 @@ spec:
                             rule: (has(self.regions) && size(self.regions) > 0) ||
                               (has(self.clusters) && size(self.clusters) > 0)
                         regionWeights:
-                          description: regionWeights is as at the policy's top level.
+                          description: |-
+                            regionWeights splits these callers' connections between regions. It works like
+                            spec.regionWeights.
                           items:
                             description: RegionWeight is a region's share of new connections,
                               beside the others' weights.
@@ -368,7 +373,8 @@ spec:
                           - region
                           x-kubernetes-list-type: map
                         regions:
-                          description: regions is as at the policy's top level.
+                          description: regions is the order of regions for these callers.
+                            It works like spec.regions.
                           items:
                             description: |-
                               RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'
@@ -389,8 +395,9 @@ spec:
                           - message: each region may stand only once in regions
                             rule: self.all(a, self.exists_one(b, a == b))
                         unlisted:
-                          description: unlisted is as at the policy's top level, whose
-                            value is the default.
+                          description: |-
+                            unlisted says whether these callers may use clusters that this entry does not name. Default: the
+                            value of spec.unlisted.
                           enum:
                           - Last
                           - Never
@@ -512,9 +519,9 @@ spec:
                     properties:
                       perTryTimeout:
                         description: |-
-                          perTryTimeout limits each try from the end of the request to the response headers, 1ms
-                          to 24h. A try that times out is retried if retries allows it; otherwise the request gets
-                          504. Default: the gateway's --http-response-timeout.
+                          perTryTimeout limits each attempt from the end of the request to the response headers, 1ms to
+                          24h. An attempt that times out is retried if retries allows it; otherwise the request gets 504.
+                          Default: the gateway's --http-response-timeout.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         type: string
                         x-kubernetes-validations:
@@ -574,8 +581,8 @@ spec:
                         properties:
                           attempts:
                             description: |-
-                              attempts is how many retries may follow the first try, 0 to 10. 0 turns retries off.
-                              Default 2.
+                              attempts is how many retries may follow the first attempt, 0 to 10. 0 turns retries off. Default
+                              2.
                             format: int32
                             maximum: 10
                             minimum: 0
@@ -592,9 +599,9 @@ spec:
                                 >= duration('1ms') && duration(self) <= duration('1m')
                           codes:
                             description: |-
-                              codes are the response statuses that are retried: at most 32 different ones, each from
-                              400 to 599. Broken connections and tries that time out are retried whatever the list
-                              holds, so an empty list retries only those. Default [502, 503, 504].
+                              codes are the response statuses that are retried: at most 32 different ones, each from 400 to
+                              599. Broken connections and attempts that time out are retried whatever the list holds, so an
+                              empty list retries only those. Default [502, 503, 504].
                             items:
                               description: HTTPStatusCode is the status of a failed
                                 response, 400 to 599.
@@ -608,13 +615,14 @@ spec:
                         type: object
                       session:
                         description: |-
-                          session keeps the requests of one user at one pod, for as long as no failure, drain or
-                          rule speaks against that. Default: each request goes to any pod.
+                          session sends all requests of one user to the same pod, unless a failure, a drain or a routing
+                          rule moves them. Default: each request goes to any pod.
                         properties:
                           cookie:
                             description: |-
-                              cookie is the name of a cookie that the gateway sets. A cookie of that name that the
-                              application sets is left alone. Unlike a header, it keeps its pod when pods are added.
+                              cookie is the name of a cookie that the gateway sets. A cookie of that name that the application
+                              sets is left alone. Unlike a session by header, a session by cookie stays with its pod when pods
+                              are added.
                             maxLength: 64
                             pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
                             type: string
@@ -659,10 +667,10 @@ spec:
                             self.partitioned)
                       timeout:
                         description: |-
-                          timeout limits a request from its headers to the end of its response, over all tries,
-                          1ms to 24h. It covers streamed responses, such as server-sent events and gRPC streams,
-                          but not upgraded connections, such as WebSocket. A request that times out gets 504; a
-                          response that has already begun is cut off. Default: no limit.
+                          timeout limits a request from its headers to the end of its response, over all attempts, 1ms to
+                          24h. It covers streamed responses, such as server-sent events and gRPC streams, but not upgraded
+                          connections, such as WebSocket. A request that times out gets 504; a response that has already
+                          begun is cut off. Default: no limit.
                         pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                         type: string
                         x-kubernetes-validations:
@@ -1255,27 +1263,28 @@ spec:
                         rule: self.matches('^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
                     removed:
                       description: removed takes the cluster out of the federation,
-                        and bars its name for good.
+                        and permanently blocks its name.
                       type: boolean
                     replace:
                       description: |-
-                        replace lets an unspent secret take the name from a cluster that no longer reaches the
-                        policy store.
+                        replace lets a new cluster, with a secret that has not been used yet, take over the name of a
+                        cluster that no longer reaches the policy store.
                       type: boolean
                     revision:
                       description: |-
-                        revision orders the versions of this entry: raise it with every change. An entry with
-                        a lower revision than the one in force does nothing. Revision 1, the default, never
-                        dismisses or moves a cluster.
+                        revision orders the versions of this entry: raise it with every change. An entry with a lower
+                        revision than the one in force does nothing. An entry with revision 1, the default, never takes
+                        away a cluster's author role or changes its location.
                       format: int64
                       maximum: 999999999999999
                       minimum: 1
                       type: integer
                     secretHash:
                       description: |-
-                        secretHash is the SHA-256 of the secret with which the cluster joins, without a line end,
-                        in hexadecimal. A secret admits one root, as often as that asks. Removing or changing
-                        the hash revokes the secret for good, and removes no cluster.
+                        secretHash is the SHA-256 of the secret with which the cluster joins, without a line end, in
+                        hexadecimal. A secret is bound to the first root CA that uses it, and the cluster with that root
+                        may use it repeatedly. Removing or changing the hash revokes the secret permanently, but does
+                        not remove a cluster that has joined.
                       pattern: ^[0-9a-f]{64}$
                       type: string
                     voter:
@@ -1373,7 +1382,8 @@ spec:
                       description: ReferencedAuthor is one author of a federation.
                       properties:
                         addresses:
-                          description: addresses are its gateways.
+                          description: addresses are the addresses of the author's
+                            gateways.
                           items:
                             maxLength: 300
                             type: string
@@ -1392,8 +1402,9 @@ spec:
                               a letter or digit'
                             rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                         roots:
-                          description: roots are its root certificates, as PEM. They
-                            stay of use after a rotation.
+                          description: |-
+                            roots are the author's root certificates, as PEM. They remain usable after the author rotates
+                            its root.
                           maxLength: 8192
                           type: string
                       required:
@@ -1645,8 +1656,9 @@ spec:
                       description: instance is the name of the replica's Pod.
                       type: string
                     notReachedBy:
-                      description: notReachedBy names the first 16 other clusters
-                        that have none and are not known to be down.
+                      description: |-
+                        notReachedBy names the first 16 other clusters that have no heartbeat connection to this replica
+                        and are not known to be down.
                       items:
                         type: string
                       maxItems: 16
@@ -1747,7 +1759,8 @@ spec:
                       description: ReferencedAuthor is one author of a federation.
                       properties:
                         addresses:
-                          description: addresses are its gateways.
+                          description: addresses are the addresses of the author's
+                            gateways.
                           items:
                             maxLength: 300
                             type: string
@@ -1766,8 +1779,9 @@ spec:
                               a letter or digit'
                             rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                         roots:
-                          description: roots are its root certificates, as PEM. They
-                            stay of use after a rotation.
+                          description: |-
+                            roots are the author's root certificates, as PEM. They remain usable after the author rotates
+                            its root.
                           maxLength: 8192
                           type: string
                       required:

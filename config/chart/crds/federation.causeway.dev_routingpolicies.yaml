@@ -100,8 +100,8 @@ spec:
                 properties:
                   cluster:
                     description: |-
-                      cluster is the member that serves. Changing it is a promotion: the old cluster closes, and
-                      then this one opens.
+                      cluster is the member that serves. Changing it is a promotion: the old cluster is fenced, so
+                      that it refuses calls, and then this one starts serving.
                     maxLength: 63
                     minLength: 1
                     type: string
@@ -121,23 +121,24 @@ spec:
                       rule: duration(self) >= duration('5s') && duration(self) <=
                         duration('10m')
                   paused:
-                    description: paused keeps this cluster closed too, so that its
-                      database can be promoted first.
+                    description: |-
+                      paused keeps the new active cluster fenced too, so that no cluster serves while you promote its
+                      database.
                     type: boolean
                   promotion:
                     default: 1
                     description: |-
-                      promotion numbers the promotions, from 1. Another cluster opens only under a higher number,
-                      so an old manifest is refused. The fence stays when this policy is deleted, until
-                      `causewayctl unfence`.
+                      promotion numbers the promotions, from 1. Another cluster starts serving only if you raise this
+                      number, so an old manifest is refused. If you delete this policy, the other clusters stay fenced
+                      until you run `causewayctl unfence`.
                     format: int32
                     minimum: 1
                     type: integer
                   skipDial:
                     description: |-
-                      skipDial closes a cluster that serves although this one does not answer, or fails its
-                      health check, or although services that would follow it fail there. It is for a standby
-                      that works only once it is promoted, and waives no other guard.
+                      skipDial fences the serving cluster even if the new one does not answer, fails its health check,
+                      or fails the services that would move there with this one. Use it for a standby that works only
+                      once it is promoted. It skips no other safety check.
                     type: boolean
                 required:
                 - cluster
@@ -160,7 +161,9 @@ spec:
                     clusters.
                   properties:
                     clusterWeights:
-                      description: clusterWeights is as at the policy's top level.
+                      description: |-
+                        clusterWeights splits these callers' connections between clusters. It works like
+                        spec.clusterWeights.
                       items:
                         description: ClusterWeight is a cluster's share of new connections,
                           beside the others' weights.
@@ -194,7 +197,8 @@ spec:
                       - cluster
                       x-kubernetes-list-type: map
                     clusters:
-                      description: clusters is as at the policy's top level.
+                      description: clusters is the order of clusters for these callers.
+                        It works like spec.clusters.
                       items:
                         description: ClusterName is a member's name.
                         maxLength: 63
@@ -253,7 +257,9 @@ spec:
                         rule: (has(self.regions) && size(self.regions) > 0) || (has(self.clusters)
                           && size(self.clusters) > 0)
                     regionWeights:
-                      description: regionWeights is as at the policy's top level.
+                      description: |-
+                        regionWeights splits these callers' connections between regions. It works like
+                        spec.regionWeights.
                       items:
                         description: RegionWeight is a region's share of new connections,
                           beside the others' weights.
@@ -287,7 +293,8 @@ spec:
                       - region
                       x-kubernetes-list-type: map
                     regions:
-                      description: regions is as at the policy's top level.
+                      description: regions is the order of regions for these callers.
+                        It works like spec.regions.
                       items:
                         description: |-
                           RegionName is a region's name, 1 to 63 characters: letters, digits, '-', '_'
@@ -308,8 +315,9 @@ spec:
                       - message: each region may stand only once in regions
                         rule: self.all(a, self.exists_one(b, a == b))
                     unlisted:
-                      description: unlisted is as at the policy's top level, whose
-                        value is the default.
+                      description: |-
+                        unlisted says whether these callers may use clusters that this entry does not name. Default: the
+                        value of spec.unlisted.
                       enum:
                       - Last
                       - Never
@@ -410,8 +418,9 @@ spec:
                   cluster that has failed. Default: it does.'
                 properties:
                   after:
-                    description: 'after is how long a failure must last for the cluster
-                      to be held, 5s to 1h. Default: 10s.'
+                    description: |-
+                      after is how long a failure must last before the cluster has to await a manual failback, 5s to
+                      1h. Default: 10s.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                     x-kubernetes-validations:
@@ -420,23 +429,24 @@ spec:
                         duration('1h')
                   mode:
                     description: |-
-                      mode Manual holds a cluster that has failed, as if it were drained, until it is released.
-                      A held cluster remains the last resort. Automatic returns after spill.dwell.
+                      mode is Manual or Automatic. With Manual, a cluster that has failed awaits failback: it gets
+                      calls only as a last resort until you run `causewayctl failback`. With Automatic, traffic
+                      returns once the cluster has been healthy for spill.dwell.
                     enum:
                     - Automatic
                     - Manual
                     type: string
                   release:
                     description: |-
-                      release ends all holds of the policy's services when it is raised. `causewayctl failback`
-                      raises it. A lower number does nothing.
+                      release is a counter. When you raise it, traffic returns to all clusters that are awaiting
+                      failback for the policy's services. `causewayctl failback` raises it. Lowering it does nothing.
                     format: int32
                     maximum: 2147483647
                     minimum: 0
                     type: integer
                   skipChecks:
-                    description: skipChecks releases without checking the held clusters
-                      first.
+                    description: skipChecks returns traffic without a preflight check
+                      of the clusters that are awaiting failback.
                     type: boolean
                 required:
                 - mode
@@ -465,9 +475,9 @@ spec:
                 properties:
                   perTryTimeout:
                     description: |-
-                      perTryTimeout limits each try from the end of the request to the response headers, 1ms
-                      to 24h. A try that times out is retried if retries allows it; otherwise the request gets
-                      504. Default: the gateway's --http-response-timeout.
+                      perTryTimeout limits each attempt from the end of the request to the response headers, 1ms to
+                      24h. An attempt that times out is retried if retries allows it; otherwise the request gets 504.
+                      Default: the gateway's --http-response-timeout.
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                     type: string
                     x-kubernetes-validations:
@@ -527,8 +537,8 @@ spec:
                     properties:
                       attempts:
                         description: |-
-                          attempts is how many retries may follow the first try, 0 to 10. 0 turns retries off.
-                          Default 2.
+                          attempts is how many retries may follow the first attempt, 0 to 10. 0 turns retries off. Default
+                          2.
                         format: int32
                         maximum: 10
                         minimum: 0
@@ -545,9 +555,9 @@ spec:
                             >= duration('1ms') && duration(self) <= duration('1m')
                       codes:
                         description: |-
-                          codes are the response statuses that are retried: at most 32 different ones, each from
-                          400 to 599. Broken connections and tries that time out are retried whatever the list
-                          holds, so an empty list retries only those. Default [502, 503, 504].
+                          codes are the response statuses that are retried: at most 32 different ones, each from 400 to
+                          599. Broken connections and attempts that time out are retried whatever the list holds, so an
+                          empty list retries only those. Default [502, 503, 504].
                         items:
                           description: HTTPStatusCode is the status of a failed response,
                             400 to 599.
@@ -561,13 +571,14 @@ spec:
                     type: object
                   session:
                     description: |-
-                      session keeps the requests of one user at one pod, for as long as no failure, drain or
-                      rule speaks against that. Default: each request goes to any pod.
+                      session sends all requests of one user to the same pod, unless a failure, a drain or a routing
+                      rule moves them. Default: each request goes to any pod.
                     properties:
                       cookie:
                         description: |-
-                          cookie is the name of a cookie that the gateway sets. A cookie of that name that the
-                          application sets is left alone. Unlike a header, it keeps its pod when pods are added.
+                          cookie is the name of a cookie that the gateway sets. A cookie of that name that the application
+                          sets is left alone. Unlike a session by header, a session by cookie stays with its pod when pods
+                          are added.
                         maxLength: 64
                         pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*$
                         type: string
@@ -611,10 +622,10 @@ spec:
                         && self.sameSite == 'None' || has(self.partitioned) && self.partitioned)
                   timeout:
                     description: |-
-                      timeout limits a request from its headers to the end of its response, over all tries,
-                      1ms to 24h. It covers streamed responses, such as server-sent events and gRPC streams,
-                      but not upgraded connections, such as WebSocket. A request that times out gets 504; a
-                      response that has already begun is cut off. Default: no limit.
+                      timeout limits a request from its headers to the end of its response, over all attempts, 1ms to
+                      24h. It covers streamed responses, such as server-sent events and gRPC streams, but not upgraded
+                      connections, such as WebSocket. A request that times out gets 504; a response that has already
+                      begun is cut off. Default: no limit.
                     pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                     type: string
                     x-kubernetes-validations:
@@ -1174,16 +1185,18 @@ spec:
                         digits and ''-'', beginning and ending with a letter or digit'
                       rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                   message:
-                    description: message says what is awaited.
+                    description: message says what the promotion is waiting for.
                     maxLength: 1024
                     type: string
                   phase:
                     description: |-
-                      phase is Closing (another cluster may still serve, or this one has yet to open), Paused (none
-                      serves), Open, or Unavailable (only this cluster may serve, and it cannot).
+                      phase is Closing (another cluster may still serve, or this one does not serve yet), Paused (no
+                      cluster serves), Open (this cluster serves), or Unavailable (only this cluster may serve, and it
+                      cannot).
                     type: string
                   promotion:
-                    description: promotion is the number of the published version.
+                    description: promotion is the value of spec.active.promotion in
+                      the published version.
                     format: int32
                     type: integer
                 required:
@@ -1255,38 +1268,45 @@ spec:
                   set.
                 properties:
                   holds:
-                    description: holds answers the annotation federation.causeway.dev/holds-request,
-                      and is absent without it.
+                    description: |-
+                      holds lists the clusters that are awaiting failback for the services of this namespace. It is
+                      present only if the policy has the annotation federation.causeway.dev/holds-request.
                     properties:
                       items:
-                        description: items are the first holds, by service.
+                        description: |-
+                          items has one entry for each service and cluster that is awaiting failback, sorted by service,
+                          up to the list's limit.
                         items:
                           description: ServiceHold is a cluster that waits for a service's
                             manual failback.
                           properties:
                             cause:
-                              description: cause is the failure that began it.
+                              description: cause is the failure after which the cluster
+                                began to await failback.
                               type: string
                             cluster:
-                              description: cluster is held.
+                              description: cluster is the cluster that is awaiting
+                                failback.
                               type: string
                             fault:
                               description: fault is set while the cluster is still
                                 known to fail.
                               type: string
                             policy:
-                              description: policy governs the service, as "origin:namespace/name".
+                              description: policy is the RoutingPolicy that applies
+                                to the service, as "origin:namespace/name".
                               type: string
                             release:
                               description: release is the number that the policy's
-                                spec.failback.release must exceed.
+                                spec.failback.release must exceed for traffic to return.
                               format: int32
                               type: integer
                             service:
                               description: service is the name of the service.
                               type: string
                             since:
-                              description: since is when the hold began.
+                              description: since is when the cluster began to await
+                                failback.
                               format: date-time
                               type: string
                           required:
@@ -1298,7 +1318,8 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       more:
-                        description: more counts the holds that items leaves out.
+                        description: more counts the entries that did not fit into
+                          items.
                         format: int32
                         type: integer
                       request:
@@ -1311,20 +1332,21 @@ spec:
                           the policy store, so that the list is current.
                         type: boolean
                       unheld:
-                        description: unheld are the first clusters that fail, and
-                          are not held.
+                        description: unheld lists the clusters that are failing but
+                          not awaiting failback, up to the list's limit.
                         items:
                           description: UnheldCluster is a cluster that fails a service
                             with manual failback, and is not held.
                           properties:
                             cluster:
-                              description: cluster is the one that fails.
+                              description: cluster is the cluster that is failing.
                               type: string
                             fault:
-                              description: fault says how it fails.
+                              description: fault says how the cluster is failing.
                               type: string
                             reason:
-                              description: reason is Pending, NeverServed or OverLimit.
+                              description: 'reason says why the cluster is not awaiting
+                                failback: Pending, NeverServed or OverLimit.'
                               type: string
                             service:
                               description: service is the name of the service.
@@ -1342,12 +1364,14 @@ spec:
                     - request
                     type: object
                   refused:
-                    description: refused is the highest number that was refused. Only
-                      a higher one is tried.
+                    description: |-
+                      refused is the highest value of spec.failback.release that the operator has refused. To try
+                      again, set a higher one.
                     format: int32
                     type: integer
                   release:
-                    description: release is the highest number that was published.
+                    description: release is the highest value of spec.failback.release
+                      that the operator has published.
                     format: int32
                     type: integer
                 type: object

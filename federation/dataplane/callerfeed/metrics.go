@@ -20,7 +20,7 @@ func gauge(name, help string, value func() float64) prometheus.Collector {
 func (r *Registry) register(metrics prometheus.Registerer) {
 	r.waits = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "causeway_gateway_caller_waits_total",
-		Help: "Connections from an address that no known pod had, by the result of the wait for it: found, timeout, or skipped after an earlier timeout.",
+		Help: "Connections from an unknown pod address, by the result of waiting for the operator to identify it: found, timeout, or skipped after an earlier timeout.",
 	}, []string{"result"})
 	if metrics == nil {
 		return
@@ -32,7 +32,7 @@ func (r *Registry) register(metrics prometheus.Registerer) {
 			}
 			return 0
 		}),
-		gauge("causeway_gateway_caller_addresses", "Pod addresses that this gateway knows under a running lease.", func() float64 {
+		gauge("causeway_gateway_caller_addresses", "Pod IP addresses that this gateway can use to identify callers, because an operator has confirmed them recently enough.", func() float64 {
 			r.mu.RLock()
 			defer r.mu.RUnlock()
 			if s := r.current(time.Now()); s != nil {
@@ -40,7 +40,7 @@ func (r *Registry) register(metrics prometheus.Registerer) {
 			}
 			return 0
 		}),
-		gauge("causeway_gateway_caller_lease_seconds", "Time left on the longest lease of pod addresses. At 0, rules that name callers match no pod of this cluster.", func() float64 {
+		gauge("causeway_gateway_caller_lease_seconds", "Time left until the gateway's pod addresses expire, unless an operator confirms them again. At 0, access rules that name callers match no pod of this cluster.", func() float64 {
 			r.mu.RLock()
 			defer r.mu.RUnlock()
 			var left time.Duration
@@ -65,7 +65,7 @@ func (p *Publisher) register(metrics prometheus.Registerer) {
 	metrics.MustRegister(
 		gauge("causeway_callerfeed_subscribers", "Gateways that subscribe to pod addresses. The operator watches all pods only while there are any.",
 			locked(func() float64 { return float64(len(p.subscribers)) })),
-		gauge("causeway_callerfeed_addresses", "Pod addresses that this operator knows.",
+		gauge("causeway_callerfeed_addresses", "Pod IP addresses that this operator knows. Gateways use them to identify calling pods.",
 			locked(func() float64 { return float64(len(p.callers)) })),
 		gauge("causeway_callerfeed_lease_seconds", "Time left until this operator's pod addresses count as stale, unless the API server confirms them again.",
 			locked(func() float64 { return p.leaseLeft().Seconds() })))

@@ -59,7 +59,7 @@ var process struct {
 func ReportTo(log *slog.Logger, metrics prometheus.Registerer) {
 	process.log.Store(log)
 	metrics.MustRegister(collector{prometheus.NewDesc("causeway_gateway_panics_total",
-		"Panics that were contained to one connection or request, by the kind of code. The log has the stack.", []string{"site"}, nil)})
+		"Panics from which the gateway recovered, each affecting only one connection or request, by the part of the code. The log has the stack trace.", []string{"site"}, nil)})
 }
 
 type collector struct{ desc *prometheus.Desc }
