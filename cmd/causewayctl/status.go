@@ -77,7 +77,7 @@ func statusHeader(w io.Writer, s explain.Status) {
 	_, _ = fmt.Fprintf(w, "Federation %s as cluster %s sees it (operator %s, epoch %d)\n", s.Federation, s.Cluster, s.Replica, s.Epoch)
 	_, _ = fmt.Fprintf(w, "Policy store: %s, revision %d, %s%s\n", s.Store.Reason, s.Store.Revision, proved(s.Store), note(s.Store.Message))
 	if s.Store.Warning != "" {
-		_, _ = fmt.Fprintf(w, "  Warning: %s\n", s.Store.Warning)
+		_, _ = fmt.Fprintf(w, "  Warning: %s. %s\n", s.Store.Warning, explain.StoreRemedy)
 	}
 	if len(s.Authors) > 0 {
 		_, _ = fmt.Fprintf(w, "Authors: %s\n", strings.Join(s.Authors, ", "))
@@ -86,7 +86,7 @@ func statusHeader(w io.Writer, s explain.Status) {
 		_, _ = fmt.Fprintf(w, "  Warning: %s; see causewayctl check\n", d)
 	}
 	if s.AuthorsWarning != "" {
-		_, _ = fmt.Fprintf(w, "  Warning: %s\n", s.AuthorsWarning)
+		_, _ = fmt.Fprintf(w, "  Warning: %s. %s\n", s.AuthorsWarning, explain.AuthorsRemedy)
 	}
 	_, _ = fmt.Fprintf(w, "Gossip: %s, %d other members answer%s\n", s.Gossip.Reason, s.Gossip.Alive, note(s.Gossip.Message))
 	if slices.ContainsFunc(s.Removed, func(r explain.RemovedCluster) bool { return r.Name == s.Cluster }) {

@@ -201,8 +201,7 @@ func (v *View) authorsWarning() string {
 	if len(authors) == 0 || !slices.ContainsFunc(v.Members, func(m MemberView) bool { return m.Region != region }) {
 		return ""
 	}
-	return fmt.Sprintf("all authors (%s) are in region %s. Without it, traffic would still flow and fail over, but no policy, drain or active cluster could change, and no cluster could join or be removed. "+
-		"Run `causewayctl store grow` for three voters and three authors; with an etcd of your own, run `causewayctl authors add NAME` for a cluster in another region",
+	return fmt.Sprintf("all authors (%s) are in region %s. Without it, traffic would still flow and fail over, but no policy, drain or active cluster could change, and no cluster could join or be removed",
 		strings.Join(authors, ", "), region)
 }
 

@@ -1,6 +1,6 @@
 package check
 
-import "strings"
+import "github.com/causeway-mesh/causeway/federation/explain"
 
 // checkRegionLoss passes on what the operator says that the loss of one region would cost. It has no result
 // otherwise: the regions of an etcd of the user's are not known, and other checks report a silent operator.
@@ -9,15 +9,11 @@ func checkRegionLoss(j judge) []Result {
 		return nil
 	}
 	var out []Result
-	for _, warning := range []string{j.Status.Value.Store.Warning, j.Status.Value.AuthorsWarning} {
-		if warning == "" {
+	for _, risk := range []struct{ cost, remedy string }{{j.Status.Value.Store.Warning, explain.StoreRemedy}, {j.Status.Value.AuthorsWarning, explain.AuthorsRemedy}} {
+		if risk.cost == "" {
 			continue
 		}
-		cost, remedy, found := strings.Cut(warning, ". Run ")
-		if !found {
-			remedy = "`causewayctl store grow`"
-		}
-		r := regionLoss.warn("%s", cost).fix("Run %s.", remedy)
+		r := regionLoss.warn("%s", risk.cost).fix("%s.", risk.remedy)
 		r.Advisory = true
 		out = append(out, r)
 	}

@@ -9,11 +9,11 @@ import (
 func TestTheCostOfALostRegionIsAnAdvisoryWarning(t *testing.T) {
 	f := healthy(2)
 	f.Status.Value.Store.Warning = builtinstore.Status{Members: []builtinstore.Member{{Cluster: "a", Region: "us"}}}.Warning()
-	f.Status.Value.AuthorsWarning = "all authors (a) are in region us. Run `causewayctl authors add NAME`"
+	f.Status.Value.AuthorsWarning = "all authors (a) are in region us"
 	report := Judge(f)
 	got := findings(t, report)
 	if len(got) != 2 || !matches(got[0], "warning region-loss: the built-in policy store*Without region us*| Run `causewayctl store grow`") ||
-		!matches(got[1], "warning region-loss: all authors*| Run `causewayctl authors add NAME`.") {
+		!matches(got[1], "warning region-loss: all authors*| Run*`causewayctl authors add NAME`") {
 		t.Errorf("got %q", got)
 	}
 	for _, w := range report.Results(Warning) {

@@ -118,6 +118,5 @@ func (s Status) Warning() string {
 		has = "one member, in cluster " + string(voters[0].Cluster)
 	}
 	return fmt.Sprintf("the built-in policy store has %s. Without region %s, services with an active cluster would stop. "+
-		"Other traffic would still flow and fail over, but no export, policy, drain or membership could change. "+
-		"Run `causewayctl store grow` for three members in three regions", has, strings.Join(needed, " or "))
+		"Other traffic would still flow and fail over, but no export, policy, drain or membership could change", has, strings.Join(needed, " or "))
 }

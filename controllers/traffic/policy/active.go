@@ -17,6 +17,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	prediction "github.com/causeway-mesh/causeway/federation/decide/plan"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
+	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -248,7 +249,7 @@ func fenceSafety(view *reconcile.View, policy *api.RoutingPolicy, have *reconcil
 		}
 	}
 	if fenced && view.Store.Warning != "" {
-		risk(api.ReasonStoreAtRisk, "the targets stop one lease after the policy store does: "+view.Store.Warning)
+		risk(api.ReasonStoreAtRisk, "the targets stop one lease after the policy store does: "+view.Store.Warning+". "+explain.StoreRemedy)
 	}
 	switch {
 	case len(risks) > 0:
