@@ -128,7 +128,7 @@ spec:
               scope:
                 description: |-
                   scope is how the policy selects services: Name, Labels, Namespace, or Federation for the
-                  defaults of a MeshFederation. The most specific policy wins.
+                  defaults of a MeshFederation. A service takes each setting from the most specific policy that sets it.
                 maxLength: 32
                 type: string
               targets:

@@ -893,6 +893,11 @@ spec:
                         A failed one counts until a later one was accepted.
                       format: int64
                       type: integer
+                    standbyFailed:
+                      description: |-
+                        standbyFailed is true if a standby failed a check of these clients, or answered their real calls
+                        clearly worse than before the fault.
+                      type: boolean
                     steadyUS:
                       description: |-
                         steadyUS is the recovery time: from then on, every new connection went straight to a

@@ -1443,6 +1443,12 @@ spec:
                   metadata.generation while the latest spec is not accepted.
                 format: int64
                 type: integer
+              refusedUndo:
+                description: |-
+                  refusedUndo is the generation that the annotation rollout-undo asks for, if the operator
+                  refuses to go back to it. The condition Accepted says why.
+                format: int64
+                type: integer
               revision:
                 description: revision is the policy store's revision of the last publication.
                 format: int64

@@ -463,6 +463,11 @@ type DrillReading struct {
 	// +optional
 	To string `json:"to,omitempty"`
 
+	// standbyFailed is true if a standby failed a check of these clients, or answered their real calls
+	// clearly worse than before the fault.
+	// +optional
+	StandbyFailed bool `json:"standbyFailed,omitempty"`
+
 	// detectedUS is when a path to the target was found dead, a connection went elsewhere, or
 	// the target was found degraded.
 	// +optional

@@ -259,6 +259,11 @@ type RoutingPolicyStatus struct {
 	// +optional
 	Rollout *RolloutStatus `json:"rollout,omitempty"`
 
+	// refusedUndo is the generation that the annotation rollout-undo asks for, if the operator
+	// refuses to go back to it. The condition Accepted says why.
+	// +optional
+	RefusedUndo int64 `json:"refusedUndo,omitempty"`
+
 	// active is the progress of the last promotion, if spec.active is in force.
 	// +optional
 	Active *ActiveStatus `json:"active,omitempty"`

@@ -3,7 +3,6 @@ package drillreport
 import (
 	"encoding/xml"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -56,8 +55,7 @@ func JUnit(d *api.FailoverDrill) (string, error) {
 			one.Skipped = message
 			suite.Skipped++
 		case s.Reason == drill.ReasonStandbyFails:
-			failed := slices.ContainsFunc(r.Checks, func(c api.DrillCheckResult) bool { return c.Result == "Failed" })
-			if failed || strings.HasPrefix(s.Message, "clients in "+r.Client+" of "+r.Service+":") {
+			if r.StandbyFailed {
 				one.Failure = message
 				suite.Failures++
 			}

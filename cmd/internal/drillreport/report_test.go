@@ -98,3 +98,13 @@ func TestJUnitNamesTheServiceThatMissedAnObjective(t *testing.T) {
 		}
 	}
 }
+
+func TestJUnitFailsTheServiceWhoseStandbyFailed(t *testing.T) {
+	for failed, want := range map[bool]string{false: `failures="1"`, true: `failures="2"`} {
+		d := aDrill()
+		d.Status.Phase, d.Status.Reason, d.Status.Readings[0].StandbyFailed = "Failed", "StandbyFails", failed
+		if got, err := JUnit(d); err != nil || !strings.Contains(got, want) {
+			t.Errorf("want %s: %v\n%s", want, err, got)
+		}
+	}
+}

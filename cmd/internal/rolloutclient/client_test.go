@@ -169,6 +169,7 @@ func TestUndoWaitsForTheOperatorAndIsWithdrawnIfRefused(t *testing.T) {
 	why := "annotation " + undoAnnotation + ": generation 3 would loosen the residency"
 	refuse := func(p *Policy) {
 		p.Status.Conditions = []metav1.Condition{{Type: "Accepted", Status: "False", Reason: "Invalid", Message: why}}
+		p.Status.RefusedUndo = 3
 	}
 	for name, test := range map[string]struct {
 		change func(*Policy)

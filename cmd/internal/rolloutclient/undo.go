@@ -62,7 +62,7 @@ func (c Client) awaitUndo(ctx context.Context, p *Policy, previous string) error
 // undoRefusal returns why the operator refuses to return to a generation, or "".
 func (p *Policy) undoRefusal(generation string) string {
 	c := p.falseCondition(api.ConditionAccepted)
-	if c == nil || !strings.Contains(c.Message, api.AnnotationRolloutUndo+": generation "+generation+" ") {
+	if c == nil || fmt.Sprint(p.Status.RefusedUndo) != generation {
 		return ""
 	}
 	return c.Message

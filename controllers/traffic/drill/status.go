@@ -43,7 +43,7 @@ func show(d *api.FailoverDrill, view *reconcile.View) {
 		s.Means = append(s.Means, string(means))
 	}
 	for _, one := range r.Readings {
-		s.Readings = append(s.Readings, reading(one))
+		s.Readings = append(s.Readings, reading(r.DrillSpec, one))
 	}
 	for _, l := range r.Loads {
 		one := api.DrillLoad{Cluster: string(l.Cluster), Service: l.Service.String()}
@@ -175,14 +175,14 @@ func lasting(d time.Duration) *metav1.Duration {
 	return &metav1.Duration{Duration: d}
 }
 
-func reading(r federation.DrillReading) api.DrillReading {
+func reading(s federation.DrillSpec, r federation.DrillReading) api.DrillReading {
 	return api.DrillReading{
 		Client: string(r.Client), Service: r.Service.String(), From: string(r.From), To: string(r.To),
 		DetectedUS: r.Detected.Microseconds(), DecidedUS: r.Decided.Microseconds(), ActiveUS: r.Active.Microseconds(),
 		FirstSuccessUS: r.FirstSuccess.Microseconds(), SteadyUS: r.Steady.Microseconds(), StallUS: r.Stall.Microseconds(),
 		Connections: int64(r.Connections), Failed: int64(r.Failed), Slow: int64(r.Slow), LatencyUS: r.Latency.Microseconds(),
 		FailbackUS: r.Failback.Microseconds(), FailbackFailed: int64(r.FailbackFailed), Before: counts(r.Before), During: counts(r.During),
-		Answers: answers(r.Answers), Checks: checkResults(r.Checks),
+		Answers: answers(r.Answers), Checks: checkResults(r.Checks), StandbyFailed: drill.StandbyFailed(s, r),
 	}
 }
 

@@ -262,6 +262,9 @@ func TestUndoAndPauseReachTheStore(t *testing.T) {
 	}
 	annotate(api.AnnotationRolloutUndo, "1/9")
 	r.want("order", api.ConditionAccepted, metav1.ConditionFalse, api.ReasonInvalid, "generation 9 is not in the history")
+	if got := r.get("order").Status.RefusedUndo; got != 9 {
+		t.Errorf("status.refusedUndo is %d", got)
+	}
 	if p := inStore(); p.Undo != 0 || !p.Hold {
 		t.Errorf("what was refused reached the store: %+v", p)
 	}

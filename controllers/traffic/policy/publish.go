@@ -78,6 +78,7 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 		note(status, federation.Policy{})
 	}
 	fault, result := steer(&want, policy, stored, invalid), c.release(view, policy, &want, stored)
+	status.RefusedUndo = refusedUndo(policy, stored)
 	inStore := have != nil && same(have.Policy, want)
 	if !view.Configured || view.Self == "" {
 		condition.Unknown(&status.Conditions, api.ConditionAccepted, api.ReasonPending, "waits for a MeshFederation of this cluster to be in force", generation)

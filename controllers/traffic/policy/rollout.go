@@ -81,6 +81,18 @@ func undo(policy *api.RoutingPolicy, have *federation.Policy) (int64, error) {
 	return goBack(*have, back)
 }
 
+// refusedUndo is the generation to which a policy's annotation asks to go back, if that is not allowed; otherwise 0. have may be nil.
+func refusedUndo(policy *api.RoutingPolicy, have *federation.Policy) int64 {
+	seen, back, err := undoOf(policy.Annotations[api.AnnotationRolloutUndo])
+	if err != nil || have == nil || seen != policy.Generation {
+		return 0
+	}
+	if _, err := goBack(*have, back); err == nil {
+		return 0
+	}
+	return back
+}
+
 // undoOf reads the annotation's two generations: the one that the person saw, and the one to go
 // back to.
 func undoOf(text string) (seen, back int64, err error) {

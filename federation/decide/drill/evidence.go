@@ -21,6 +21,11 @@ func standbyFlaw(readings []federation.DrillReading, rise, proof float64) string
 	return ""
 }
 
+// StandbyFailed says whether a standby has failed a reading's checks or real calls, by the strictest bound that can end a drill.
+func StandbyFailed(s federation.DrillSpec, r federation.DrillReading) bool {
+	return standbyFlaw([]federation.DrillReading{r}, min(minRise, destination.Allowed(s.Objectives.Errors)), clearly) != ""
+}
+
 // standby is a cluster as the standby of a port.
 type standby struct {
 	port    federation.ServicePort
