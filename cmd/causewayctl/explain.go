@@ -281,13 +281,6 @@ func partitionText(w io.Writer, s *explain.Service) {
 	}
 }
 
-func maxAge(ms int64) string {
-	if ms == 0 {
-		return "of any age"
-	}
-	return "at most " + age(ms) + " old"
-}
-
 func in(c explain.Candidate) string {
 	switch {
 	case c.In && c.Via != "":

@@ -58,5 +58,5 @@ func movesTables(w io.Writer, s explain.Status) {
 }
 
 func heldText(service, cluster string) string {
-	return fmt.Sprintf("%s is held as a last resort until `causewayctl failback %s`", cluster, service)
+	return fmt.Sprintf("%s is awaiting failback: it is only a last resort until `causewayctl failback %s`", cluster, service)
 }

@@ -264,7 +264,7 @@ func TestPlanListsEachShiftOfAnEvacuation(t *testing.T) {
 		"~ shop/checkout:80 from eu-west: us-east -> us-west (100 % of new connections)",
 		"order before: us-east (weight 2), us-west (weight 2)",
 		"order after: us-west (weight 2), eu-west (weight 2), us-east (weight 2) as a last resort",
-		"rules before: default; on a partition Demote; records of any age",
+		"rules before: default; onPartition: Demote",
 		"! shop/checkout:80 from us-east: us-east -> no target left: new connections FAIL",
 		"~ shop/checkout:80 from us-west: stays with us-west",
 		"from all 3 clusters: us-east 67 %, us-west 33 % -> us-west 67 % (67 % of new connections move)",

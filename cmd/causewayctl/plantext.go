@@ -215,12 +215,15 @@ func targetText(t explain.PlanTarget, held []string) string {
 		name += " as a last resort"
 	}
 	if slices.Contains(held, t.Cluster) {
-		name += " (held)"
+		name += " (awaiting failback)"
 	}
 	return name
 }
 
 func rules(s explain.PlanSide) string {
-	first := fmt.Sprintf("%s; on a partition %s; records %s", withEntry(s.Rule, s.Entry), s.OnPartition, maxAge(s.MaxRecordAgeMS))
+	first := fmt.Sprintf("%s; onPartition: %s", withEntry(s.Rule, s.Entry), s.OnPartition)
+	if s.MaxRecordAgeMS > 0 {
+		first += "; maxRecordAge: " + age(s.MaxRecordAgeMS)
+	}
 	return strings.Join(append([]string{first}, s.Rules...), "; ")
 }

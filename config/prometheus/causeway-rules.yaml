@@ -419,7 +419,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.service }} has been held away from {{ $labels.peer }} for over four hours."
+          summary: "{{ $labels.service }} has been awaiting failback to {{ $labels.peer }} for over four hours."
           description: That cluster gets calls only if the others fail. Once its data has caught up, run `causewayctl failback` for the service.
       - alert: CausewayDrillFailed
         expr: max by (observer, drill, reason) (causeway_drill_problem_state{outcome=~"Failed|Aborted", reason!~"AbortedByAuthor|SpecChanged"})

@@ -42,7 +42,7 @@ func (s *lifeStory) maintain(t *testing.T) {
 func failsBackByHand(t *testing.T) {
 	explained := func(text string) { ctlIn(lost).AwaitText(t, "explain shop/pooled", text) }
 	shop(t).kubectl(lost, "set", "selector", "service", "pooled", "app=none")
-	explained("us-east is held")
+	explained("us-east is awaiting failback")
 	ctlIn(lost).Fails(t, "failback shop/pooled", "no pod is ready")
 	shop(t).kubectl(lost, "set", "selector", "service", "pooled", "app=checkout")
 	explained(" Held ")

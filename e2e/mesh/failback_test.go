@@ -49,10 +49,10 @@ func (s *scene) holdsUntilFailback(t *testing.T) {
 	w.tellClusters()
 	w.writeCheck(t)
 	stop := w.call(t, "eu-west", 10, 0)
-	w.author().Run(t, failback, "no cluster is held")
+	w.author().Run(t, failback, "no cluster is awaiting failback")
 	owner := w.owner(t)
 	w.kubectl(t, "eu-west", "-n", w.namespace, "wait", "routingpolicy", w.name, "--for=condition=Ready", "--as=owner")
-	story.Contains(t, owner(t, failback), "no cluster is held")
+	story.Contains(t, owner(t, failback), "no cluster is awaiting failback")
 
 	w.east.set(answering(http.StatusInternalServerError))
 	w.awaitRouted(t, "us-east", "ClusterImpaired", "us-east waits for `causewayctl "+failback)
@@ -66,7 +66,7 @@ func (s *scene) holdsUntilFailback(t *testing.T) {
 	w.tellClusters()
 	w.setPolicy(t, manual+"priority: High, ")
 	w.author().Run(t, "status", "HELD: "+w.id, "its calls failed")
-	w.author().Exits(t, 1, "drain service "+w.id+" --region us-west", "is held away from us-east")
+	w.author().Exits(t, 1, "drain service "+w.id+" --region us-west", "is awaiting failback to us-east")
 	w.awaitServed(t, "us-east", "us-west")
 
 	l := listenForBrowser(t)
@@ -127,7 +127,7 @@ func TestAHoldNeedsNoStore(t *testing.T) {
 
 	noError(t, east.Isolate(false))
 	healed := time.Now()
-	story.AwaitText(t, "HELD: shop/checkout has been held away from us-east", status("us-east"))
+	story.AwaitText(t, "HELD: shop/checkout has been awaiting failback to us-east", status("us-east"))
 	w.awaitServed(t, "us-east", "us-west")
 	t.Logf("the returning cluster's own callers have left it after %s", time.Since(healed))
 	w.awaitRouted(t, "us-west", "ClusterImpaired", "us-east: Held")

@@ -89,7 +89,7 @@ type Hold struct {
 
 // String says what is held, and how that ends.
 func (h Hold) String() string {
-	return fmt.Sprintf("%s has been held away from %s since %s (%s): `causewayctl failback %[1]s` ends that",
+	return fmt.Sprintf("%s has been awaiting failback to %s since %s (%s): `causewayctl failback %[1]s` ends that",
 		h.Service, h.Cluster, h.Since.UTC().Format("2006-01-02 15:04 MST"), h.Cause)
 }
 
@@ -118,11 +118,11 @@ const (
 func (u Unheld) String() string {
 	switch u.Reason {
 	case UnheldOverLimit:
-		return fmt.Sprintf("%s is held away from %s by another member (%s), but not by this one, which has %d holds", u.Service, u.Cluster, u.Fault, federation.MaxHolds)
+		return fmt.Sprintf("%s is awaiting failback to %s in another member (%s), but not in this one, which has reached its limit of %d such clusters", u.Service, u.Cluster, u.Fault, federation.MaxHolds)
 	case UnheldNeverServed:
 		return fmt.Sprintf("%s still fails in %s (%s), which this cluster has not seen serve, and will not hold: to keep calls away, run `causewayctl drain service %[1]s --cluster %[2]s`",
 			u.Service, u.Cluster, u.Fault)
 	case UnheldPending:
 	}
-	return fmt.Sprintf("%s still fails in %s (%s), which is held once another cluster has served for failback.after", u.Service, u.Cluster, u.Fault)
+	return fmt.Sprintf("%s still fails in %s (%s), which will await a manual failback once another cluster has served for failback.after", u.Service, u.Cluster, u.Fault)
 }

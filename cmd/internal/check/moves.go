@@ -36,7 +36,7 @@ func checkHolds(j judge) (out []Result) {
 	}
 	for _, h := range j.Status.Value.Holds {
 		if j.concerns(h.Service) {
-			out = append(out, failbackHold.warn("%s has been held away from %s since %s (%s)", h.Service, h.Cluster, h.Since.Format(time.RFC3339), h.Cause).
+			out = append(out, failbackHold.warn("%s has been awaiting failback to %s since %s (%s)", h.Service, h.Cluster, h.Since.Format(time.RFC3339), h.Cause).
 				fix("Once its data has caught up, run `causewayctl failback %s`.", h.Service))
 		}
 	}

@@ -55,7 +55,7 @@ func Run(ctx context.Context, a amend.Author, r Request) ([]explain.Hold, error)
 		return nil, fmt.Errorf("nothing was released: %w", err)
 	}
 	if len(holds) == 0 {
-		a.Say("no cluster is held for %s", r.Service)
+		a.Say("no cluster is awaiting failback for %s", r.Service)
 		for _, u := range r.unheld(status) {
 			a.Say("%s", u)
 		}

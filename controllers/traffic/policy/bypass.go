@@ -101,7 +101,7 @@ func pastHolds(view *reconcile.View, p *federation.Policy) []string {
 	if slices.Sort(names); len(names) == 0 {
 		return nil
 	}
-	effect := "return to its pods as soon as one is ready, even while their cluster is held"
+	effect := "return to its pods as soon as one is ready, even while their cluster is awaiting failback"
 	if p.HoldAfter == 0 {
 		effect = "stay with its pods while one is ready, even if their cluster is not near"
 	}

@@ -80,7 +80,7 @@ func held(f routing.Fleet, s federation.DrillSpec) Finding {
 		exports := f.Inputs.Exports[service]
 		i := slices.IndexFunc(exports, func(e federation.Export) bool { return f.Inputs.Holds.Has(service, e.Cluster) })
 		if i >= 0 && checksStandbys(s) && s.Target.Covers(service) && serves(s.Target, f.Inputs.Members, exports) {
-			return Finding{ReasonHeld, fmt.Sprintf("%s is held away from %s: run `causewayctl failback %[1]s`, or add the service to target.except", service, exports[i].Cluster)}
+			return Finding{ReasonHeld, fmt.Sprintf("%s is awaiting failback to %s: run `causewayctl failback %[1]s`, or add the service to target.except", service, exports[i].Cluster)}
 		}
 	}
 	return Finding{}

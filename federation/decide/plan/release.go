@@ -37,7 +37,7 @@ func (p Plan) HeldHomes() string {
 	for _, s := range p.Services {
 		for _, c := range s.Consumers {
 			if c.homeless() && len(c.After.Held) > 0 {
-				return fmt.Sprintf("%s is held away from %s: first run `causewayctl failback %[1]s`", s.Port.Service, strings.Join(c.After.Held, ", "))
+				return fmt.Sprintf("%s is awaiting failback to %s: first run `causewayctl failback %[1]s`", s.Port.Service, strings.Join(c.After.Held, ", "))
 			}
 		}
 	}

@@ -95,7 +95,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		return c.sayCheck(s)
 	},
 	CheckAge: func(d *Decision, c *Candidate) Step {
-		s := Step{Rule: "record age", Origin: d.Source(federation.SettingMaxRecordAge), Age: c.HealthAge, Value: "of any age"}
+		s := Step{Rule: "record age", Origin: d.Source(federation.SettingMaxRecordAge), Age: c.HealthAge, Value: "no limit"}
 		if d.MaxRecordAge > 0 {
 			s.Value = "at most " + d.MaxRecordAge.String()
 		}
@@ -123,7 +123,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		if c.Drain != (federation.PolicyID{}) {
 			s.Value, s.Instead = fmt.Sprintf("drained by the Drain %s, created in %s", c.Drain.Name, c.Drain.Origin), "the drain ends"
 		} else if c.Held {
-			s.Value, s.Origin, s.Instead = "held after a failure", d.Source(federation.SettingFailback), fmt.Sprintf("`causewayctl failback %s`", d.Port.Service)
+			s.Value, s.Origin, s.Instead = "awaiting a manual failback after a failure", d.Source(federation.SettingFailback), fmt.Sprintf("`causewayctl failback %s`", d.Port.Service)
 		}
 		return s
 	},
