@@ -277,7 +277,7 @@ func (s *situation) compare(seen map[string]bool) {
 			s.want(shown.State == "Unserved" || c.Share == 0 || c.Degraded != nil || strings.Contains(shown.Destination, c.Cluster), "status has the shares %v, the console %q", shares, shown.Destination)
 			s.want((c.Degraded != nil) == checked(degraded, listed.Service, "degraded in "+c.Cluster), "status has %+v, check %+v", c, problems)
 			noted := slices.ContainsFunc(shown.Notes, func(note string) bool { return strings.HasPrefix(note, c.Cluster+" awaits a manual failback") })
-			s.want(c.Held == noted && c.Held == checked(failbackHold, listed.Service, "from "+c.Cluster), "status has %+v, the console %q, check %+v", c, shown.Notes, problems)
+			s.want(c.Held == noted && c.Held == checked(failbackHold, listed.Service, "failback to "+c.Cluster), "status has %+v, the console %q, check %+v", c, shown.Notes, problems)
 			if c.Held {
 				seen["a hold"] = true
 			}
