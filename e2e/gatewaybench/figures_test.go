@@ -27,7 +27,8 @@ var (
 	gatewayFlags = flag.String("gateway-flags", "", "further flags for it, separated by spaces")
 	rounds       = flag.Int("rounds", 7, "how often the pairs take turns in each comparison")
 	out          = flag.String("out", "", "directory in which each round's values are kept; empty keeps none")
-	profiles     = flag.String("profiles", "", "directory for profiles of our gateways: their CPU in the last round, and their heap after it; empty is none")
+	profiles     = flag.String("profiles", "", "directory for profiles of our gateways' CPU and heap; empty is none")
+	samples      = flag.Int("profile-samples", 3000, "how many samples the CPU profiles of a pair have together, at least")
 )
 
 func line(name string, value float64, unit string) { fmt.Printf("%s %.3f %s\n", name, value, unit) }
@@ -100,40 +101,88 @@ func turns(t *testing.T, pairs []*pair, work func(*pair)) {
 	t.Helper()
 	for r := range *rounds {
 		for i := range pairs {
-			p := pairs[(i+r)%len(pairs)]
-			done := func() {}
-			if r == *rounds-1 {
-				done = profile(t, p)
-			}
-			work(p)
-			done()
+			work(pairs[(i+r)%len(pairs)])
+		}
+	}
+	for _, p := range pairs {
+		profileWork(t, p, work)
+	}
+}
+
+const (
+	// samplePeriod is the CPU time for which Go's profiler takes one sample.
+	samplePeriod = 10 * time.Millisecond
+	// maxProfiles ends the profiling of a workload that hardly uses the CPU.
+	maxProfiles = 150
+)
+
+// profileWork repeats a pair's work until its profiles have enough samples. `go tool pprof` merges them.
+// The work gets the pair under another name, so that what it measures meanwhile enters no figure.
+func profileWork(t *testing.T, p *pair, work func(*pair)) {
+	t.Helper()
+	if !p.profiled() {
+		return
+	}
+	renamed := *p
+	renamed.name += "_profiled"
+	var sampled time.Duration
+	for part := 0; part < maxProfiles && sampled < time.Duration(*samples)*samplePeriod; part++ {
+		done, before := make(chan struct{}), p.cpu()
+		go func() {
+			defer close(done)
+			saveProfiles(t, p, "profile?seconds=2", fmt.Sprintf("%s.%d.cpu", p.name, part))
+			sampled += p.cpu() - before
+		}()
+		repeatUntil(done, func() { work(&renamed) })
+	}
+	saveMemoryProfiles(t, p)
+}
+
+// repeatUntil returns after done has been closed, even if work ends the test.
+func repeatUntil(done <-chan struct{}, work func()) {
+	defer func() { <-done }()
+	for {
+		select {
+		case <-done:
+			return
+		default:
+			work()
 		}
 	}
 }
 
-// profile begins to profile our gateways, where that is wanted; the heap is read at its
-// end.
-func profile(t *testing.T, p *pair) (end func()) {
+// profiled says whether profiles are wanted, and the pair is two gateways of the current version.
+func (p *pair) profiled() bool {
+	return *profiles != "" && p.name != string(previous) && p.egress.admin != "" && p.receive.admin != ""
+}
+
+// profile takes the profiles of a load that cannot be repeated: 2 s of the CPU, and then the heap.
+func profile(t *testing.T, p *pair) {
 	t.Helper()
-	if *profiles == "" || p.name == string(previous) || p.egress.admin == "" || p.receive.admin == "" {
-		return func() {}
+	if p.profiled() {
+		saveProfiles(t, p, "profile?seconds=2", "cpu")
+		saveMemoryProfiles(t, p)
 	}
-	if err := os.MkdirAll(*profiles, 0o755); err != nil {
-		t.Fatal(err)
-	}
+}
+
+func saveMemoryProfiles(t *testing.T, p *pair) {
+	saveProfiles(t, p, "heap", "heap")
+	saveProfiles(t, p, "heap?debug=1", "txt")
+	saveProfiles(t, p, "mutex", "mutex")
+}
+
+// saveProfiles fetches a profile from both gateways at once. Any goroutine may call it.
+func saveProfiles(t *testing.T, p *pair, what, suffix string) {
 	var wg sync.WaitGroup
-	save := func(what, file string) {
-		for side, at := range map[string]proxy{"egress": p.egress, "ingress": p.receive} {
-			wg.Go(func() {
-				if err := fetch("http://"+at.admin+"/debug/pprof/"+what, filepath.Join(*profiles, strings.ReplaceAll(t.Name(), "/", "-")+"-"+side+"."+file)); err != nil {
-					t.Error(err)
-				}
-			})
-		}
+	for side, at := range map[string]proxy{"egress": p.egress, "ingress": p.receive} {
+		wg.Go(func() {
+			file := filepath.Join(*profiles, strings.ReplaceAll(t.Name(), "/", "-")+"-"+side+"."+suffix)
+			if err := errors.Join(os.MkdirAll(*profiles, 0o755), fetch("http://"+at.admin+"/debug/pprof/"+what, file)); err != nil {
+				t.Error(err)
+			}
+		})
 	}
-	save("profile?seconds=2", "cpu")
-	time.Sleep(50 * time.Millisecond) // it has begun
-	return func() { save("heap", "heap"); save("heap?debug=1", "txt"); save("mutex", "mutex"); wg.Wait() }
+	wg.Wait()
 }
 
 // explain logs what our egress counts of its attempts.

@@ -17,11 +17,58 @@ import (
 // A count, not a duration: with one, h2load may never end if its clients reconnect.
 var httpRequests = flag.Int("http-requests", 20_000, "requests through a pair in each round of TestBenchHTTP")
 
-// httpLoad is a workload of h2load.
+// httpLoad is a workload of h2load or, with gRPC, of grpc-go's client.
 type httpLoad struct {
 	name    string // of its lines
 	version httpVersion
-	args    []string
+	args    []string // of h2load
+}
+
+// serve starts the workload's endpoint.
+func (l httpLoad) serve(w *world) {
+	if l.version == unaryGRPC {
+		w.endpoint = w.grpcServer()
+		return
+	}
+	w.endpoint = w.webServer(l.version)
+}
+
+// send sends n requests through a pair. Each must succeed.
+func (l httpLoad) send(w *world, p *pair, n int) {
+	if l.version == unaryGRPC {
+		w.grpcCalls(p, n)
+		return
+	}
+	w.h2load(p, l, n)
+}
+
+// ordinaryHeaders are h2load's arguments for 20 headers, such as a browser's request has behind an ingress.
+func ordinaryHeaders() (args []string) {
+	for _, header := range []string{
+		"accept: text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,image/webp,*/*;q=0.8",
+		"accept-encoding: gzip, deflate, br, zstd",
+		"accept-language: en-US,en;q=0.5",
+		"authorization: Bearer " + strings.Repeat("eyJhbGciOiJSUzI1", 12),
+		"cache-control: no-cache",
+		"cookie: theme=dark; consent=1; cart=4f1c2a9be07d4c55a1b3",
+		"origin: https://shop.example.org",
+		"priority: u=0, i",
+		"referer: https://shop.example.org/products/shoes?page=2",
+		"sec-fetch-dest: document",
+		"sec-fetch-mode: navigate",
+		"sec-fetch-site: same-origin",
+		"user-agent: Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0",
+		"x-client-version: 7.14.2",
+		"x-forwarded-for: 203.0.113.7",
+		"x-forwarded-host: shop.example.org",
+		"x-forwarded-port: 443",
+		"x-forwarded-proto: https",
+		"x-real-ip: 203.0.113.7",
+		"x-request-id: 9b2f6c1e-53d7-4a08-b6f4-0c7e1d3a8f25",
+	} {
+		args = append(args, "-H", header)
+	}
+	return args
 }
 
 // TestBenchHTTP: the processor time of both proxies for each request, beside a pair of haproxies that pool
@@ -31,6 +78,8 @@ type httpLoad struct {
 //   - http1: 32 kept HTTP/1.1 connections, beside Traefik too.
 //   - newconn: the same, with a connection for each request.
 //   - http2: 4 h2c connections with 16 streams each.
+//   - headers1, headers2: http1 and http2 with 20 ordinary headers.
+//   - grpc: see grpcCalls.
 //   - routes: see routesCost.
 //   - latency: see addedLatency.
 //
@@ -39,6 +88,9 @@ func TestBenchHTTP(t *testing.T) {
 	t.Run("http1", keptHTTP1.compare)
 	t.Run("newconn", newHTTP1.compare)
 	t.Run("http2", keptHTTP2.compare)
+	t.Run("headers1", headersHTTP1.compare)
+	t.Run("headers2", headersHTTP2.compare)
+	t.Run("grpc", keptGRPC.compare)
 	t.Run("routes", routesCost)
 	t.Run("latency", addedLatency)
 }
@@ -47,11 +99,15 @@ var (
 	keptHTTP1 = httpLoad{"http1", http1, []string{"--h1", "-c", "32"}}
 	newHTTP1  = httpLoad{"http1_newconn", http1, []string{"--h1", "-c", "32", "-H", "Connection: close"}}
 	keptHTTP2 = httpLoad{"http2", http2, []string{"-c", "4", "-m", "16"}}
+	keptGRPC  = httpLoad{"grpc", unaryGRPC, nil}
+
+	headersHTTP1 = httpLoad{"http1_headers", http1, slices.Concat(keptHTTP1.args, ordinaryHeaders())}
+	headersHTTP2 = httpLoad{"http2_headers", http2, slices.Concat(keptHTTP2.args, ordinaryHeaders())}
 )
 
 func (l httpLoad) compare(t *testing.T) {
 	w := newWorld(t, loopback, loopback)
-	w.endpoint = w.webServer(l.version)
+	l.serve(w)
 	pairs := []*pair{w.httpGateways(l.version), w.poolingHaproxy(l.version, "haproxy", 2), w.poolingHaproxy(l.version, "haproxy_1thread", 1)}
 	if *previousProgram != "" {
 		pairs = append(pairs, w.httpGatewaysOf(previous, l.version))
@@ -84,10 +140,10 @@ func TestBenchPrevious(t *testing.T) {
 	if *previousProgram == "" {
 		t.Skip("no -previous")
 	}
-	for _, l := range []httpLoad{keptHTTP1, newHTTP1, keptHTTP2} {
+	for _, l := range []httpLoad{keptHTTP1, newHTTP1, keptHTTP2, headersHTTP1, headersHTTP2, keptGRPC} {
 		t.Run(l.name, func(t *testing.T) {
 			w := newWorld(t, loopback, loopback)
-			w.endpoint = w.webServer(l.version)
+			l.serve(w)
 			cpu, _ := l.measure(w, w.httpGateways(l.version), w.httpGatewaysOf(previous, l.version))
 			cpu.print(l.name+"_beside_previous_cpu", "us")
 			line(l.name+"_vs_previous_cpu_ratio", cpu.ratio(string(previous)), "ratio")
@@ -98,12 +154,12 @@ func TestBenchPrevious(t *testing.T) {
 // measure has the pairs take turns.
 func (l httpLoad) measure(w *world, pairs ...*pair) (cpu, rate costs) {
 	for _, p := range pairs {
-		w.h2load(p, l, 2000) // fills the pools
+		l.send(w, p, 2000) // fills the pools
 	}
 	cpu, rate = costs{}, costs{}
 	turns(w.t, pairs, func(p *pair) {
 		before, began := p.cpu(), time.Now()
-		w.h2load(p, l, *httpRequests)
+		l.send(w, p, *httpRequests)
 		rate.add(p, float64(*httpRequests)/time.Since(began).Seconds())
 		cpu.add(p, float64((p.cpu()-before).Microseconds())/float64(*httpRequests))
 	})
@@ -115,7 +171,7 @@ func (l httpLoad) allocations(w *world, p *pair) float64 {
 	const mallocs, requests = "go_memstats_mallocs_total", 4000
 	first := p.counter(w.t, mallocs)
 	before := p.counter(w.t, mallocs)
-	w.h2load(p, l, requests)
+	l.send(w, p, requests)
 	scrape := before - first
 	return (p.counter(w.t, mallocs) - before - scrape) / requests
 }

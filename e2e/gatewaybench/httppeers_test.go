@@ -18,6 +18,8 @@ type httpVersion string
 const (
 	http1 httpVersion = "http1"
 	http2 httpVersion = "http2"
+	// unaryGRPC is HTTP/2 that carries gRPC calls.
+	unaryGRPC httpVersion = "grpc"
 )
 
 // kibibyte is the body of each answer.
@@ -56,7 +58,7 @@ func (w *world) httpGateways(v httpVersion) *pair {
 func (w *world) httpGatewaysOf(c contender, v httpVersion) *pair {
 	w.t.Helper()
 	e := w.export("web", w.endpoint)
-	e.appProtocol = map[httpVersion]string{http1: "http", http2: "kubernetes.io/h2c"}[v]
+	e.appProtocol = map[httpVersion]string{http1: "http", http2: "kubernetes.io/h2c", unaryGRPC: "grpc"}[v]
 	return w.gateways(c, eastOnly, e)
 }
 
@@ -103,7 +105,7 @@ func (w *world) poolingHaproxy(v httpVersion, name string, threads int) *pair {
 	const mutual = "ssl verify required ca-file %s crt %s alpn h2"
 	program, from, to := w.find("haproxy"), w.credentials(west), w.credentials(east)
 	client, ingress := w.addresses()
-	cleartext := map[httpVersion]string{http2: "proto h2"}[v]
+	cleartext := map[httpVersion]string{http2: "proto h2", unaryGRPC: "proto h2"}[v]
 	// HTTP/2 carries no reason phrase, and h2load takes an HTTP/1.1 response without one for a failure.
 	reason := map[httpVersion]string{http1: "  http-response set-status 200 reason OK if { status 200 }\n"}[v]
 	egress := w.file(name+"-egress.cfg", fmt.Appendf(nil, relay, client, cleartext, ingress, fmt.Sprintf(mutual, from.root, from.both)), []byte(reason))

@@ -69,7 +69,7 @@ func (w *world) idle(p *pair) (egress, ingress float64) {
 	wg.Wait()
 	time.Sleep(*idleFor)
 	n := float64(len(conns))
-	profile(w.t, p)()
+	profile(w.t, p)
 	egress, ingress = float64(p.egress.rss()-outBefore)/n, float64(p.receive.rss()-inBefore)/n
 	for _, c := range conns {
 		if c != nil {

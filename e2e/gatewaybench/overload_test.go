@@ -203,7 +203,7 @@ func (o overloadRow) play(t *testing.T, c contender) figures {
 	memory := 0
 	for second := range end {
 		if time.Sleep(time.Second); second == until-4 && !o.far {
-			loads.Go(func() { profile(t, p)() })
+			loads.Go(func() { profile(t, p) })
 		}
 		memory = max(memory, p.egress.rss(), p.receive.rss())
 	}

@@ -135,7 +135,7 @@ func (o transferRow) play(t *testing.T, c contender) figures {
 		moved[i].Store(0)
 	}
 	began, used := time.Now(), limited.cpu()
-	load.Go(func() { profile(t, p)() })
+	load.Go(func() { profile(t, p) })
 	took := timeCalls(quiet, *transfersFor)
 	seconds := time.Since(began).Seconds()
 	mbit := func(i int) float64 { return float64(moved[i].Load()) * 8 / 1e6 / seconds }
