@@ -161,3 +161,6 @@ type buffered struct {
 
 // Read implements io.Reader.
 func (b *buffered) Read(p []byte) (int, error) { return b.in.Read(p) }
+
+// Buffered is how many bytes Read has at hand.
+func (b *buffered) Buffered() int { return len(b.in.unread) }

@@ -11,6 +11,7 @@
 //  2. A peer gets new window only for data that has been passed on, or dropped.
 //  3. A stream counts against MaxStreams until its owner closes it, whatever the peer resets.
 //  4. A peer that does not read costs at most maxQueue bytes, and then its connection.
+//  5. Data's memory is reused only after the stream's reader has asked for more, or has freed it.
 package h2
 
 import (
@@ -53,7 +54,7 @@ var (
 	errFlooded = errors.New("the peer sends frames faster than it reads the replies")
 )
 
-// Transport is the connection below.
+// Transport is the connection below. If it has the method Buffered() int, a header block that has arrived needs no timer.
 type Transport interface {
 	io.ReadWriteCloser
 	CloseWrite() error

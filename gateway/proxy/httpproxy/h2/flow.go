@@ -107,13 +107,13 @@ func (c *Conn) ShedStalled() {
 	now := time.Now()
 	for _, s := range c.streams {
 		switch in := &s.in; {
-		case len(in.chunks) == 0:
+		case in.chunks.empty():
 		case in.stalledAt.IsZero():
 			in.stalledAt = now
 		case now.Sub(in.stalledAt) >= memoryTimeout:
 			s.reset(http2.ErrCodeCancel, errMemory)
 			s.release(in.flow.held - in.lent)
-			in.chunks, in.ended = nil, false
+			in.chunks, in.ended = chunks{}, false
 		}
 	}
 }

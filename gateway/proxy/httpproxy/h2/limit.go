@@ -19,7 +19,6 @@ const (
 // limits bound the work that a client can cause without waiting for responses. The connection's reader uses them.
 type limits struct {
 	resets, empty *rate.Limiter // nil until the first such frame
-	header        *time.Timer
 }
 
 func allow(l **rate.Limiter, perSecond int) bool {
@@ -45,21 +44,38 @@ func (c *Conn) mayTake(f http2.Frame) bool {
 }
 
 // readFrame reads the next frame. A header block, with all its CONTINUATION frames, has HeaderTimeout.
-func (c *Conn) readFrame(framer *http2.Framer) (http2.Frame, error) {
+// The head of a request that is turned away is returned as a bare HeadersFrame.
+func (c *Conn) readFrame(framer *http2.Framer, headers *headerReader) (http2.Frame, error) {
 	h, err := framer.ReadFrameHeader()
 	if err != nil {
 		return nil, err
 	}
-	if h.Type != http2.FrameHeaders || c.cfg.HeaderTimeout == 0 {
-		return c.readPayload(framer, h)
+	if h.Type != http2.FrameHeaders {
+		return framer.ReadFrameForHeader(h)
 	}
-	if c.limits.header == nil {
-		c.limits.header = time.AfterFunc(c.cfg.HeaderTimeout, c.headerLate)
-	} else {
-		c.limits.header.Reset(c.cfg.HeaderTimeout)
+	whole := h.Flags.Has(http2.FlagHeadersEndHeaders)
+	if c.cfg.HeaderTimeout > 0 && (!whole || !c.hasBuffered(int(h.Length))) {
+		defer time.AfterFunc(c.cfg.HeaderTimeout, c.headerLate).Stop()
 	}
-	defer c.limits.header.Stop()
-	return c.readPayload(framer, h)
+	keep := !whole || !c.turnsAway(h.StreamID)
+	f, err := framer.ReadFrameForHeader(h)
+	head, ok := f.(*http2.HeadersFrame)
+	if !ok {
+		return nil, err
+	}
+	switch block, err := headers.read(framer, head, keep); {
+	case err != nil:
+		return nil, err
+	case keep:
+		return block, nil
+	}
+	return head, nil
+}
+
+// hasBuffered says whether the transport is known to have n bytes that can be read without waiting.
+func (c *Conn) hasBuffered(n int) bool {
+	t, ok := c.transport.(interface{ Buffered() int })
+	return ok && t.Buffered() >= n
 }
 
 func (c *Conn) headerLate() {
@@ -81,39 +97,14 @@ const (
 	refusalsPerStream = 16
 )
 
-// readPayload returns a request's head as a bare HeadersFrame if it is turned away.
-func (c *Conn) readPayload(framer *http2.Framer, h http2.FrameHeader) (http2.Frame, error) {
-	if c.turnsAway(h) {
-		return skipHead(framer, h)
-	}
-	return framer.ReadFrameForHeader(h)
-}
-
-// turnsAway says whether a frame is the whole head of a request that shall not be read.
-func (c *Conn) turnsAway(h http2.FrameHeader) bool {
-	if h.Type != http2.FrameHeaders || !h.Flags.Has(http2.FlagHeadersEndHeaders) || c.cfg.TurnAway == nil {
+// turnsAway says whether a HEADERS frame with this stream ID is a request that shall not be read.
+func (c *Conn) turnsAway(id uint32) bool {
+	if c.cfg.TurnAway == nil {
 		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.opensStream(h.StreamID) && c.cfg.TurnAway()
-}
-
-// skipHead reads such a frame, and only keeps HPACK's table up to date.
-func skipHead(framer *http2.Framer, h http2.FrameHeader) (http2.Frame, error) {
-	decoder := framer.ReadMetaHeaders
-	framer.ReadMetaHeaders = nil
-	f, err := framer.ReadFrameForHeader(h)
-	framer.ReadMetaHeaders = decoder
-	head, ok := f.(*http2.HeadersFrame)
-	if !ok {
-		return nil, err
-	}
-	decoder.SetEmitEnabled(false) // the framer enables it for each head that it decodes
-	if _, err := decoder.Write(head.HeaderBlockFragment()); err != nil || decoder.Close() != nil {
-		return nil, http2.ConnectionError(http2.ErrCodeCompression)
-	}
-	return head, nil
+	return c.opensStream(id) && c.cfg.TurnAway()
 }
 
 // onSkippedHead has a stream wait for its refusal. The caller holds the lock, as for all that follows.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"golang.org/x/net/http2"
-	"golang.org/x/net/http2/hpack"
 
 	"github.com/causeway-mesh/causeway/gateway/process/panics"
 )
@@ -14,6 +13,7 @@ import (
 const (
 	errProtocol    = http2.ConnectionError(http2.ErrCodeProtocol)
 	errFlowControl = http2.ConnectionError(http2.ErrCodeFlowControl)
+	errCompression = http2.ConnectionError(http2.ErrCodeCompression)
 	// headerTableSize is HPACK's default.
 	headerTableSize = 4 << 10
 	// maxInformational bounds the 1xx responses that wait to be passed on.
@@ -31,12 +31,11 @@ func (c *Conn) read() (err error) {
 	defer panics.Recover(panics.HTTP2, &err)
 	panics.Failpoint(panics.HTTP2)
 	framer := http2.NewFramer(nil, c.transport)
-	framer.ReadMetaHeaders = hpack.NewDecoder(headerTableSize, nil)
-	framer.MaxHeaderListSize = c.cfg.MaxHeader
+	headers := newHeaderReader(c.cfg.MaxHeader)
 	framer.SetMaxReadFrameSize(maxFrame)
 	framer.SetReuseFrames()
 	for {
-		f, err := c.readFrame(framer)
+		f, err := c.readFrame(framer, headers)
 		if errors.Is(err, http2.ErrFrameTooLarge) {
 			return http2.ConnectionError(http2.ErrCodeFrameSize)
 		}
@@ -81,7 +80,7 @@ func (c *Conn) dispatch(f http2.Frame) error {
 		return errCalm
 	}
 	switch f := f.(type) {
-	case *http2.MetaHeadersFrame:
+	case *headerBlock:
 		return c.onHeaders(f)
 	case *http2.HeadersFrame:
 		c.onSkippedHead(f.StreamID)
@@ -122,7 +121,7 @@ func (c *Conn) find(id uint32) (*Stream, error) {
 	return c.streams[id], nil
 }
 
-func (c *Conn) onHeaders(f *http2.MetaHeadersFrame) error {
+func (c *Conn) onHeaders(f *headerBlock) error {
 	dependsOnItself := f.HasPriority() && f.Priority.StreamDep == f.StreamID
 	if dependsOnItself {
 		return errProtocol
@@ -147,55 +146,55 @@ func (c *Conn) opensStream(id uint32) bool {
 }
 
 // reusesStreamID is true if f is a request with the ID of a closed stream. s is the stream with that ID, or nil.
-func (c *Conn) reusesStreamID(f *http2.MetaHeadersFrame, s *Stream) bool {
-	request := c.isServer() && len(f.PseudoFields()) > 0
+func (c *Conn) reusesStreamID(f *headerBlock, s *Stream) bool {
+	request := c.isServer() && f.hasPseudo()
 	closed := s == nil || s.sentEnd && s.in.ended
 	return request && f.StreamID <= c.lastID && closed
 }
 
 // onHeaders takes a response head or, after the final head, the trailers.
-func (s *Stream) onHeaders(f *http2.MetaHeadersFrame) error {
-	informational := strings.HasPrefix(f.PseudoValue("status"), "1")
+func (s *Stream) onHeaders(f *headerBlock) error {
+	informational := strings.HasPrefix(f.fields.Get(":status"), "1")
 	switch {
 	case s.in.ended:
 		return s.streamError(http2.ErrCodeStreamClosed)
-	case f.Truncated:
+	case f.truncated:
 		s.reset(http2.ErrCodeCancel, ErrHeaderTooLarge)
 		return nil
 	case !s.allowsHeaders(f, informational):
 		return s.streamError(http2.ErrCodeProtocol)
 	case s.in.begun:
-		s.in.trailer = f.Fields
+		s.in.trailer = f.fields
 	default:
-		s.in.heads, s.in.begun = append(s.in.heads, f.Fields), !informational
+		s.in.heads, s.in.begun = append(s.in.heads, f.fields), !informational
 	}
 	s.received(f.StreamEnded())
 	return nil
 }
 
 // allowsHeaders is true if f is valid at this point of the stream.
-func (s *Stream) allowsHeaders(f *http2.MetaHeadersFrame, informational bool) bool {
+func (s *Stream) allowsHeaders(f *headerBlock, informational bool) bool {
 	switch {
 	case s.in.begun: // trailers
-		return f.StreamEnded() && len(f.PseudoFields()) == 0
+		return f.StreamEnded() && !f.hasPseudo()
 	case informational:
 		return !f.StreamEnded() && len(s.in.heads) < maxInformational
 	}
-	return len(f.Fields) > 0
+	return len(f.fields) > 0
 }
 
-func (c *Conn) onRequest(f *http2.MetaHeadersFrame) error {
+func (c *Conn) onRequest(f *headerBlock) error {
 	c.lastID = f.StreamID
 	switch {
 	case c.open >= c.cfg.MaxStreams:
 		return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeRefusedStream}
-	case len(f.Fields) == 0:
+	case len(f.fields) == 0:
 		return http2.StreamError{StreamID: f.StreamID, Code: http2.ErrCodeProtocol}
 	}
 	s := c.newStream()
 	s.begin(f.StreamID)
-	s.in.heads, s.in.begun, s.in.ended = append(s.in.heads, f.Fields), true, f.StreamEnded()
-	s.Truncated = f.Truncated
+	s.in.heads, s.in.begun, s.in.ended = append(s.in.heads, f.fields), true, f.StreamEnded()
+	s.Truncated = f.truncated
 	c.cfg.OnStream(s)
 	return nil
 }
@@ -218,7 +217,7 @@ func (c *Conn) onData(f *http2.DataFrame) error {
 	case !s.in.flow.take(size):
 		err = s.streamError(http2.ErrCodeFlowControl)
 	default:
-		s.in.append(data)
+		s.in.chunks.append(data)
 		s.received(f.StreamEnded())
 		s.release(size - int64(len(data))) // padding
 		return nil

@@ -51,11 +51,12 @@ type Stream struct {
 // inbox is what has come and not been read.
 type inbox struct {
 	heads   []Fields
-	chunks  [][]byte
+	chunks  chunks
 	trailer Fields
-	begun   bool  // the final head has come
-	ended   bool  // END_STREAM has
-	lent    int64 // the data that Read has returned last
+	begun   bool   // the final head has come
+	ended   bool   // END_STREAM has
+	lent    int64  // the data that Read has returned last
+	loan    *chunk // holds that data until it is freed; only the reader uses it
 	flow    inflow
 	// stalledAt is when ShedStalled first saw data wait; each Read clears it.
 	stalledAt time.Time
@@ -63,16 +64,7 @@ type inbox struct {
 	firstHead [1]Fields
 }
 
-// append joins small frames, so that they cost no more memory than their data.
-func (in *inbox) append(data []byte) {
-	if last := len(in.chunks) - 1; last >= 0 && len(in.chunks[last])+len(data) <= maxFrame {
-		in.chunks[last] = append(in.chunks[last], data...)
-	} else if len(data) > 0 {
-		in.chunks = append(in.chunks, slices.Clone(data))
-	}
-}
-
-func (in *inbox) empty() bool { return len(in.heads) == 0 && len(in.chunks) == 0 }
+func (in *inbox) empty() bool { return len(in.heads) == 0 && in.chunks.empty() }
 
 func (s *Stream) begin(id uint32) {
 	s.id, s.sendable = id, s.c.peer.streamWindow
@@ -130,8 +122,8 @@ func (s *Stream) Failed() bool {
 	return s.err != nil
 }
 
-// Read waits for the next part, and returns all that has come, up to one frame of data. The data counts
-// against the peer's window until the next call. It must not be called after a part with End.
+// Read waits for the next part, and returns all that has come, up to one frame of data. The data is valid,
+// and counts against the peer's window, until the next call. It must not be called after a part with End.
 func (s *Stream) Read() (Part, error) {
 	s.c.mu.Lock()
 	defer s.c.mu.Unlock()
@@ -140,6 +132,7 @@ func (s *Stream) Read() (Part, error) {
 		return Part{}, ErrClosed
 	}
 	s.release(in.lent)
+	s.FreeData()
 	in.lent, in.stalledAt = 0, time.Time{}
 	for in.empty() && !in.ended && s.err == nil {
 		s.readable.Wait()
@@ -151,14 +144,21 @@ func (s *Stream) Read() (Part, error) {
 	if len(in.heads) > 0 {
 		p.Head, in.heads = in.heads[0], in.heads[1:]
 	}
-	if len(in.heads) == 0 && len(in.chunks) > 0 {
-		p.Data, in.chunks[0] = in.chunks[0], nil
-		in.chunks, in.lent = in.chunks[1:], int64(len(p.Data))
+	if len(in.heads) == 0 && !in.chunks.empty() {
+		in.loan = in.chunks.take()
+		p.Data, in.lent = slices.Clip(in.loan.data), int64(len(in.loan.data))
 	}
 	if in.empty() && in.ended {
 		p.Trailer, p.End = in.trailer, true
 	}
 	return p, nil
+}
+
+// FreeData lets other streams reuse the memory of the data that Read has returned last. Only the reader may call it,
+// and need not. Close does not do so, because the reader may still be passing that data on.
+func (s *Stream) FreeData() {
+	s.in.loan.free()
+	s.in.loan = nil
 }
 
 // Write queues a part. It waits for the peer's window.
@@ -256,7 +256,7 @@ func (s *Stream) Close(code http2.ErrCode) {
 	s.closed, s.onFail = true, nil
 	s.reset(code, ErrClosed)
 	s.release(s.in.flow.held)
-	s.in.heads, s.in.chunks = nil, nil
+	s.in.heads, s.in.chunks = nil, chunks{}
 	c.open--
 	c.refuseSooner()
 	c.endIfDrained()
