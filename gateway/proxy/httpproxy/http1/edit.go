@@ -57,7 +57,7 @@ func (h *Head) Edit(c *httprule.HeaderChanges) *Head {
 	writeLines(&b, c.Add)
 	end := b.Len()
 	b.WriteString(h.Raw[h.start+len(h.fields):])
-	out.Raw = b.String()
+	out.Raw, out.absent = b.String(), 0
 	out.fields = out.Raw[h.start:end]
 	return &out
 }

@@ -42,7 +42,12 @@ type Head struct {
 	options []string  // the names in Connection
 	option  [1]string // holds options while there is only one, as is usual
 	hasHops bool      // some line is hop-by-hop
+	// absent has the nameBits that no line has, so that most lookups in vain read nothing. It is 0 after lines have been added.
+	absent uint64
 }
+
+// nameBit is one of 64 bits for a field's name, in any letter case. The name is not empty.
+func nameBit(name string) uint64 { return 1 << (uint(5*len(name)+int(name[0]|0x20)) % 64) } //nolint:gosec // positive
 
 // HeadLen returns the length of the head with which b begins, or 0 if its end has not come yet. The
 // first scanned bytes are known not to hold the whole head.
@@ -65,6 +70,9 @@ func HeadLen(b []byte, scanned int) int {
 // Values yields the value of each line with that name, in any letter case.
 func (h *Head) Values(name string) iter.Seq[string] {
 	return func(yield func(string) bool) {
+		if name == "" || h.absent&nameBit(name) != 0 {
+			return
+		}
 		for line := range strings.Lines(h.fields) {
 			if len(line) > len(name) && line[len(name)] == ':' && equalFold(line[:len(name)], name) && !yield(trim(line[len(name)+1:])) {
 				return

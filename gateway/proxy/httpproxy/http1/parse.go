@@ -2,6 +2,7 @@ package http1
 
 import (
 	"cmp"
+	"math"
 	"strconv"
 	"strings"
 
@@ -137,7 +138,7 @@ func (f framing) bodyLength(version10 bool, absent int64) (int64, error) {
 
 // parse checks the lines of a head, and returns the start line without its end.
 func (h *Head) parse(raw string, lenient bool) (start string, f framing, err error) {
-	h.Raw = raw
+	h.Raw, h.absent = raw, math.MaxUint64
 	at, foldable := 0, false
 	for whole := range strings.Lines(raw) {
 		line, regular := strings.CutSuffix(whole, "\r\n")
@@ -171,9 +172,11 @@ func (h *Head) parse(raw string, lenient bool) (start string, f framing, err err
 // field takes in one header line. foldable says that framing does not depend on it.
 func (h *Head) field(line string, f *framing) (foldable bool, err error) {
 	name, value, found := strings.Cut(line, ":")
-	switch {
-	case !found || !isName(name):
+	if !found || !isName(name) {
 		return false, ErrFieldName
+	}
+	h.absent &^= nameBit(name)
+	switch {
 	case equalFold(name, "Content-Length"):
 		return false, f.setLength(trim(value))
 	case equalFold(name, "Transfer-Encoding"):

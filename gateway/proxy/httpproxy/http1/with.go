@@ -18,7 +18,7 @@ func (h *Head) With(name, value string, drop ...string) *Head {
 	end := b.Len()
 	b.WriteString(h.Raw[h.start+len(h.fields):])
 	out := *h
-	out.Raw = b.String()
+	out.Raw, out.absent = b.String(), 0
 	out.fields = out.Raw[h.start:end]
 	return &out
 }
