@@ -48,14 +48,17 @@ type Ticket struct {
 	limits *Limits
 	port   federation.ServicePort
 	caller federation.ClusterName
+	// all and from are the keys of the service's shares: in all, and of the caller.
+	all, from share.Key
 
 	stream, service, reaching, memory bool
 }
 
 // Take counts a call, or returns the reason to refuse it. most bounds the port's connections to pods; 0 is no bound.
 func (l *Limits) Take(port federation.ServicePort, caller federation.ClusterName, most uint32) (Ticket, tunnel.Reason) {
-	t := Ticket{limits: l, port: port, caller: caller}
-	t.stream = l.takeStream(port.Service, caller)
+	key := share.KeyOf(port.Service)
+	t := Ticket{limits: l, port: port, caller: caller, all: key, from: key.From(caller)}
+	t.stream = t.takeStream()
 	t.service = t.stream && l.services.Take(port)
 	t.reaching = t.service && l.reaching.TakeIf(port, func(n int) bool { return most == 0 || n+l.recorder.Ports().Held(port) < int(most) })
 	if t.memory = t.reaching && l.takeMemory(port.Service); t.memory {
@@ -87,31 +90,31 @@ func (t *Ticket) Release() {
 		t.limits.services.Give(t.port)
 	}
 	if t.stream {
-		t.limits.addShares(share.KeyOf(t.port.Service), t.caller, -1)
+		t.addShares(-1)
 		t.limits.peers.Give(t.caller)
 	}
 	*t = Ticket{}
 }
 
 // takeStream counts a stream, if its service is within its share of all streams and of the caller's.
-func (l *Limits) takeStream(service federation.ServiceName, caller federation.ClusterName) bool {
-	key, fits := share.KeyOf(service), true
-	taken := l.peers.TakeIf(caller, func(used int) bool {
-		fits = l.shares.Held(key.From(caller)).Fits(l.cfg.PerPeer-used) && l.shares.Held(key).Fits(l.cfg.All-int(l.all.Load()))
+func (t *Ticket) takeStream() bool {
+	l, fits := t.limits, true
+	taken := l.peers.TakeIf(t.caller, func(used int) bool {
+		fits = l.shares.Held(t.from).Fits(l.cfg.PerPeer-used) && l.shares.Held(t.all).Fits(l.cfg.All-int(l.all.Load()))
 		return fits
 	})
 	if taken {
-		l.addShares(key, caller, 1)
+		t.addShares(1)
 	} else if !fits {
-		l.recorder.OverShare(service)
+		l.recorder.OverShare(t.port.Service)
 	}
 	return taken
 }
 
-func (l *Limits) addShares(key share.Key, caller federation.ClusterName, n int32) {
-	l.shares.Add(key, n)
-	l.shares.Add(key.From(caller), n)
-	l.all.Add(n)
+func (t *Ticket) addShares(n int32) {
+	t.limits.shares.Add(t.all, n)
+	t.limits.shares.Add(t.from, n)
+	t.limits.all.Add(n)
 }
 
 func (l *Limits) takeMemory(service federation.ServiceName) bool {

@@ -62,3 +62,11 @@ func (d *decoder) clock() time.Duration {
 }
 
 func (d *decoder) text() string { return string(d.take(int(d.byte()))) }
+
+// textLike is text, without an allocation if the result equals *last. It leaves the result there.
+func (d *decoder) textLike(last *string) string {
+	if b := d.take(int(d.byte())); string(b) != *last {
+		*last = string(b)
+	}
+	return *last
+}

@@ -330,7 +330,15 @@ func (o Open) appendFrame(b []byte, stream uint32) []byte {
 }
 
 // DecodeOpen reads an OPEN payload; bytes behind the known fields are ignored.
-func DecodeOpen(p []byte) (_ Open, err error) {
+func DecodeOpen(p []byte) (Open, error) { return decodeOpen(p, new(openNames)) }
+
+// openNames are the names in a tunnel's latest OPEN. The next one mostly has the same, and shares their memory.
+type openNames struct {
+	service federation.ServiceName
+	caller  access.Caller
+}
+
+func decodeOpen(p []byte, last *openNames) (_ Open, err error) {
 	defer panics.Recover(panics.Tunnel, &err)
 	panics.Failpoint(panics.Tunnel)
 	d := decoder{rest: p}
@@ -339,8 +347,8 @@ func DecodeOpen(p []byte) (_ Open, err error) {
 	o.Budget = time.Duration(d.uint32()) * time.Millisecond
 	o.Sent = d.clock()
 	o.Port.Port = d.uint16()
-	o.Port.Service.Namespace = d.text()
-	o.Port.Service.Name = d.text()
+	o.Port.Service.Namespace = d.textLike(&last.service.Namespace)
+	o.Port.Service.Name = d.textLike(&last.service.Name)
 	if flags&flagUDPPort != 0 {
 		o.Port.Protocol = federation.UDP
 	}
@@ -358,7 +366,7 @@ func DecodeOpen(p []byte) (_ Open, err error) {
 		d.bad = d.bad || o.Pod != "" || o.Port.Protocol == federation.UDP
 	}
 	if flags&flagCaller != 0 {
-		o.Caller = decodeCaller(&d)
+		o.Caller = decodeCaller(&d, &last.caller)
 	}
 	if flags&flagSilence != 0 {
 		o.SilenceTimeout = min(time.Duration(d.uint32())*time.Millisecond, MaxSilenceTimeout)

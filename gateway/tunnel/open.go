@@ -59,11 +59,15 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 	if !t.shared.Load() {
 		return fmt.Errorf("%w: OPEN on a heartbeat connection", errProtocol)
 	}
-	req, err := DecodeOpen(payload)
+	req, err := decodeOpen(payload, &t.names)
 	if err != nil {
 		return err
 	}
-	s := newStream(t)
+	both := new(struct { // in one allocation
+		in     Incoming
+		stream Stream
+	})
+	in, s := &both.in, both.stream.init(t)
 	s.id, s.port, s.incoming, s.state.Phase = h.Stream, req.Port, true, mux.Offered
 	s.request, s.caller, s.silenceTimeout = req.HTTP.Version != 0, req.Caller, req.SilenceTimeout
 	s.complete, s.expected = req.HTTP.Complete, req.Upload
@@ -80,7 +84,7 @@ func (t *Tunnel) onOpen(now time.Duration, h Header, payload []byte) error {
 		return err
 	}
 	t.streams.unanswered++
-	in := &Incoming{Stream: s, Request: req, Lateness: t.floor.late(now, req.Sent), received: now}
+	*in = Incoming{Stream: s, Request: req, Lateness: t.floor.late(now, req.Sent), received: now}
 	t.mu.Unlock()
 	t.work.Add(1)
 	if cpu := t.cfg.CPU; cpu != nil && !cpu.TryStart(in) {

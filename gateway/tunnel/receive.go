@@ -315,8 +315,8 @@ func (t *Tunnel) onUndelivered(h Header) {
 }
 
 // decodeCaller reads names that Kubernetes would refuse as an unknown caller: they end up in headers and logs.
-func decodeCaller(d *decoder) access.Caller {
-	if c := (access.Caller{Namespace: d.text(), ServiceAccount: d.text()}); c.Valid() {
+func decodeCaller(d *decoder, last *access.Caller) access.Caller {
+	if c := (access.Caller{Namespace: d.textLike(&last.Namespace), ServiceAccount: d.textLike(&last.ServiceAccount)}); c.Valid() {
 		return c
 	}
 	return access.Caller{}
@@ -324,7 +324,7 @@ func decodeCaller(d *decoder) access.Caller {
 
 func (t *Tunnel) onCaller(h Header, payload []byte) error {
 	d := decoder{rest: payload}
-	c := decodeCaller(&d)
+	c := decodeCaller(&d, &t.names.caller)
 	if d.bad {
 		return fmt.Errorf("CALLER: %w", ErrBadFrame)
 	}

@@ -35,8 +35,10 @@ func (s *Stream) Early(payload []byte) error {
 func (s *Stream) write(p []byte) (int, error) {
 	done := 0
 	for done < len(p) {
-		if _, err := s.takeCredit(0); err != nil { // a stream that waits holds no buffer
-			return done, err
+		if s.credit.Load() <= 0 { // a stream that waits holds no buffer
+			if _, err := s.takeCredit(0); err != nil {
+				return done, err
+			}
 		}
 		n := int(min(int64(len(p)-done), mostRead, max(s.credit.Load(), 1)))
 		buf := getBuffer(HeaderLen + n)

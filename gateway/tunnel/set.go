@@ -36,13 +36,14 @@ type Set struct {
 
 // pathIndex is the paths at one moment. It is never changed.
 type pathIndex struct {
-	byKey  map[Key]*entry
-	sorted []*Path // by cluster, instance, relay and address
+	byInstance map[string][]*Path // one string is cheaper to hash than the four of a Key
+	sorted     []*Path            // by cluster, instance, relay and address
 }
 
 func indexOf(paths map[Key]*entry) *pathIndex {
-	index := &pathIndex{byKey: maps.Clone(paths)}
-	for _, e := range paths {
+	index := &pathIndex{byInstance: make(map[string][]*Path, len(paths))}
+	for k, e := range paths {
+		index.byInstance[k.Instance] = append(index.byInstance[k.Instance], e.path)
 		index.sorted = append(index.sorted, e.path)
 	}
 	slices.SortFunc(index.sorted, func(a, b *Path) int {
@@ -240,8 +241,10 @@ func (s *Set) Degraded() []federation.ClusterName {
 
 // Path returns the path to a peer gateway; nil when the table does not have it.
 func (s *Set) Path(k Key) *Path {
-	if e := s.indexed().byKey[k]; e != nil {
-		return e.path
+	for _, p := range s.indexed().byInstance[k.Instance] {
+		if p.key == k {
+			return p
+		}
 	}
 	return nil
 }

@@ -123,8 +123,11 @@ type outbound struct {
 	sentAtSweep int64
 }
 
-func newStream(t *Tunnel) *Stream {
-	s := &Stream{t: t, opened: make(chan struct{}), done: make(chan struct{})}
+func newStream(t *Tunnel) *Stream { return new(Stream).init(t) }
+
+// init prepares an unused stream, and returns it.
+func (s *Stream) init(t *Tunnel) *Stream {
+	s.t, s.opened, s.done = t, make(chan struct{}), make(chan struct{})
 	s.conn.s, s.changed.L = s, &s.mu
 	s.credit.Store(mux.BaseWindow)
 	return s

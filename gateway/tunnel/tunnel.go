@@ -119,6 +119,7 @@ type Tunnel struct {
 	greeted bool
 	head    [HeaderLen]byte
 	brief   [pongLen + lagLen]byte
+	names   openNames
 
 	// mu is taken before the writer's lock, so that a change of state and its frame keep one order.
 	// It is never held together with a stream's.

@@ -164,7 +164,8 @@ func (c Call) pay(at *Target) error {
 // goroutine.
 type Attempt struct {
 	outcomes
-	acceptances uint64 // the breaker's count when it began
+	acceptances uint64  // the breaker's count when it began
+	request     Request // see the method Request
 	pending     bool
 	done        bool
 }
@@ -186,14 +187,15 @@ func (a *Attempt) Accepted() {
 	a.call.Accepted()
 }
 
-// Request is BeginRequest for an attempt that carries a single request. Both are one call.
+// Request is BeginRequest for an attempt that carries a single request, and is called once. Both are one call.
 func (a *Attempt) Request() (*Request, error) {
 	a.t.mu.Lock()
 	defer a.t.mu.Unlock()
 	if err := a.t.takeRequest(); err != nil {
 		return nil, err
 	}
-	return &Request{outcomes: a.outcomes}, nil
+	a.request.outcomes = a.outcomes
+	return &a.request, nil
 }
 
 // Ill is that of the attempt's target.

@@ -106,6 +106,8 @@ type Prober struct {
 
 	// changing is held from a change until Deps.Changed has returned. It is taken before mu.
 	changing sync.Mutex
+	// state repeats status.State, which each call asks for several times. It is nil until the first verdict.
+	state atomic.Pointer[table.PathState]
 
 	mu        sync.Mutex
 	running   bool
@@ -173,9 +175,10 @@ func (p *Prober) Status() Status {
 
 // State is the verdict on the path.
 func (p *Prober) State() table.PathState {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.status.State
+	if state := p.state.Load(); state != nil {
+		return *state
+	}
+	return table.PathUnknown
 }
 
 func (p *Prober) up() bool { return p.State() == table.PathUp }

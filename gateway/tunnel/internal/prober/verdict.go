@@ -80,6 +80,9 @@ func (p *Prober) conclude(i int) {
 	if state != table.PathDown || cause != "" || was != state {
 		s.Cause = cause
 	}
+	if state != was {
+		p.state.Store(new(state))
+	}
 	switch s.State = state; {
 	case state == was && state == table.PathDown: // its next heartbeat may come later than we gave the path up
 		s.Unheard = s.Unheard || p.peerOutlivesItsAnswers()
