@@ -17,7 +17,6 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/limits"
 	"github.com/causeway-mesh/causeway/gateway/pods/endpoint"
 	"github.com/causeway-mesh/causeway/gateway/process/bulk"
-	"github.com/causeway-mesh/causeway/gateway/process/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/proxy/udp"
 	"github.com/causeway-mesh/causeway/gateway/rules"
@@ -82,7 +81,7 @@ func (g *Ingress) newTunnel(ctx context.Context, conn *tls.Conn, id identity.ID,
 func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c *call, served table.Served) tunnel.Reason {
 	began, queued := time.Now(), in.Age()
 	stamp := g.deps.Table().Access[c.Port.Service].CallerHeader() // the rules go with their export, before its streams do
-	x, reason := g.pickPod(ctx, &in.Request.HTTP, c, served)
+	x, reason := g.pickPod(ctx, c, &served, began)
 	if reason != allowed {
 		return reason
 	}
@@ -114,13 +113,12 @@ func (g *Ingress) serveRequest(ctx context.Context, in *tunnel.Incoming, c *call
 	return allowed
 }
 
-// pickPod is reach for a request.
-func (g *Ingress) pickPod(ctx context.Context, request *tunnel.HTTPRequest, c *call, served table.Served) (*httpproxy.PodExchange, tunnel.Reason) {
+// pickPod is reach for a request that has been served since began.
+func (g *Ingress) pickPod(ctx context.Context, c *call, served *table.Served, began time.Time) (*httpproxy.PodExchange, tunnel.Reason) {
 	if served.ProxyProtocol {
 		return nil, tunnel.Dedicated
 	}
-	began := stopwatch.Start()
-	x, err := g.pods.Open(ctx, c.Port, httpproxy.NewWant(request, served, c.request(), g.wait(ctx, c)))
+	x, err := g.pods.Open(ctx, c.Port, httpproxy.NewWant(&c.in.Request.HTTP, *served, c.request(), g.wait(ctx, c)))
 	switch {
 	case err == nil && c.expired():
 		x.Close(httpproxy.Result{})

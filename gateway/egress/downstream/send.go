@@ -93,7 +93,7 @@ func (t *try) begin(limits httpproxy.Limits) (err error) {
 		if err != nil {
 			return httpproxy.ErrUnprocessed
 		}
-		t.stream = httpproxy.NewStreamExchange(conn, r.req.Head)
+		t.stream = t.streamMemory.Begin(conn, r.req.Head)
 		t.exchange = s.paced(r.ctx, t.stream)
 	}
 	if err = t.hold(); err != nil {

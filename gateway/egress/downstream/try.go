@@ -19,17 +19,18 @@ import (
 // try is one try of a request at one cluster.
 type try struct {
 	forward.Try
-	r           *request
-	up          upstream.Conn
-	exchange    httpproxy.Exchange
-	stream      *httpproxy.StreamExchange // nil unless the try has a stream of its own
-	link        *link                     // nil unless it goes on one
-	stopTimeout context.CancelFunc        // nil unless the rule has a BackendTimeout
-	ctx         context.Context           // ends the try; nil until it has started
-	account     *resilience.Request
-	grant       inflight.Grant
-	placement   inflight.Placement
-	after       time.Duration // from the request's beginning to its own
+	r            *request
+	up           upstream.Conn
+	exchange     httpproxy.Exchange
+	stream       *httpproxy.StreamExchange // nil unless the try has a stream of its own
+	streamMemory httpproxy.StreamExchange  // saves stream an allocation
+	link         *link                     // nil unless it goes on one
+	stopTimeout  context.CancelFunc        // nil unless the rule has a BackendTimeout
+	ctx          context.Context           // ends the try; nil until it has started
+	account      *resilience.Request
+	grant        inflight.Grant
+	placement    inflight.Placement
+	after        time.Duration // from the request's beginning to its own
 	// accepted says that a pod has accepted it, and timed that its time has been counted.
 	accepted, timed atomic.Bool
 }

@@ -165,6 +165,7 @@ func (c *Conn) isClosed() bool {
 type http2Exchange struct {
 	conn   *Conn
 	stream *h2.Stream
+	head   Head // the latest of the response
 }
 
 func (x *http2Exchange) Write(p Part) error { return x.stream.Write(p.http2()) }
@@ -179,7 +180,9 @@ func (x *http2Exchange) Read() (Part, error) {
 	case errors.Is(err, h2.ErrHeaderTooLarge):
 		err = MalformedError("its header exceeds 1 MiB")
 	case in.Head != nil:
-		p.Head, err = responseHead(in.Head)
+		if err = x.head.setResponse(in.Head); err == nil {
+			p.Head = &x.head
+		}
 	}
 	return p, podError(err)
 }
@@ -190,5 +193,6 @@ func (x *http2Exchange) Abort() { x.stream.Close(http2.ErrCodeCancel) }
 
 func (x *http2Exchange) Close(Result) {
 	x.Abort()
+	x.stream.FreeData()
 	x.conn.release()
 }

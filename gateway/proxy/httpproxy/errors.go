@@ -39,6 +39,34 @@ type Error struct {
 	Detail string
 	// Unprocessed says that a pod has refused the request, so its client may send it again.
 	Unprocessed bool
+
+	prepared *preparedError // nil unless Prepare has been called
+}
+
+// preparedError is an Error's response in each protocol.
+type preparedError struct{ http1, http2, grpc Part }
+
+// Prepare formats an error that many requests will get, once for all of them. It returns e, which must not change afterwards.
+func (e *Error) Prepare() *Error {
+	grpc := &Head{fields: h2.Fields{{Name: "content-type", Value: "application/grpc"}}}
+	e.prepared = &preparedError{http1: e.http1(http.MethodGet), http2: e.http2(new(Head)), grpc: e.http2(grpc)}
+	return e
+}
+
+// response is the answer to a request.
+func (e *Error) response(request *Head) Part {
+	prepared := e.prepared != nil && request.Method != http.MethodHead
+	switch {
+	case prepared && request.isGRPC():
+		return e.prepared.grpc
+	case prepared && request.HTTP2():
+		return e.prepared.http2
+	case prepared:
+		return e.prepared.http1
+	case request.HTTP2():
+		return e.http2(request)
+	}
+	return e.http1(request.Method)
 }
 
 func (e *Error) Error() string { return e.Detail }

@@ -18,6 +18,7 @@ type http1Exchange struct {
 	reused bool
 
 	// The reader's.
+	slot     headSlot
 	body     http1.Body
 	final    bool // the final head has been read
 	heard    bool // any head has
@@ -90,7 +91,7 @@ func (x *http1Exchange) parse(raw string) (*Head, error) {
 	if request == nil {
 		return nil, errors.New("the response arrived before the request was sent")
 	}
-	head, err := parseHTTP1(raw, request.Method)
+	head, err := x.slot.parseHTTP1(raw, request.Method)
 	if err != nil {
 		return nil, err
 	}

@@ -11,10 +11,7 @@ import (
 // The pod behind x does not see the request.
 func Failing(x Exchange, request *Head, detail string) Exchange {
 	e := &Error{Status: http.StatusInternalServerError, Type: "proxy_internal_response", Detail: detail}
-	if request.HTTP2() {
-		return failingExchange{x, e.http2(request)}
-	}
-	return failingExchange{x, e.http1(request.Method)}
+	return failingExchange{x, e.response(request)}
 }
 
 type failingExchange struct {

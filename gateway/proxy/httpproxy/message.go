@@ -37,22 +37,26 @@ func headOf(h *http1.Head) *Head {
 	return &Head{Method: h.Method, Target: h.Target, Status: h.Status, v1: h}
 }
 
+// headSlot is memory for one head. Its owner saves an allocation by containing it.
+type headSlot struct {
+	head Head
+	v1   http1.Head
+}
+
 // parseHTTP1 reads a request's head or, if method is not empty, that of the response to such a request.
-func parseHTTP1(raw, method string) (_ *Head, err error) {
-	both := new(struct { // in one allocation
-		head Head
-		v1   http1.Head
-	})
+// The result is valid until the slot is filled again.
+func (s *headSlot) parseHTTP1(raw, method string) (_ *Head, err error) {
+	s.v1 = http1.Head{}
 	if method == "" {
-		err = both.v1.ParseRequest(raw)
+		err = s.v1.ParseRequest(raw)
 	} else {
-		err = both.v1.ParseResponse(raw, method)
+		err = s.v1.ParseResponse(raw, method)
 	}
 	if err != nil {
 		return nil, err
 	}
-	both.head = *headOf(&both.v1)
-	return &both.head, nil
+	s.head = *headOf(&s.v1)
+	return &s.head, nil
 }
 
 // HTTP2 says which version the message has.
@@ -155,43 +159,45 @@ func (h *Head) GRPCTimeout() time.Duration {
 	return max(min(time.Duration(n), math.MaxInt64/2/unit)*unit, 1)
 }
 
-// requestHead checks an HTTP/2 request (RFC 9113, sections 8.2.2 and 8.3.1): some servers answer a malformed
-// one by ending the connection, which other clients share. length is what it declares of its body, or -1.
-func requestHead(fields h2.Fields) (h *Head, length int64, err error) {
+// setRequest makes h the head of an HTTP/2 request, and checks it (RFC 9113, sections 8.2.2 and 8.3.1): some servers
+// answer a malformed one by ending the connection, which other clients share. length is what it declares of its body, or -1.
+func (h *Head) setRequest(fields h2.Fields) (length int64, err error) {
 	defer panics.Recover(panics.HTTP2, &err)
 	panics.Failpoint(panics.HTTP2)
-	h, length = &Head{Method: fields.Get(":method"), Target: fields.Get(":path"), fields: fields}, -1
+	*h, length = Head{Method: fields.Get(":method"), Target: fields.Get(":path"), fields: fields}, -1
 	if h.Method == "" || h.Method != http.MethodConnect && (h.Target == "" || fields.Get(":scheme") == "") {
-		return h, 0, badRequest("the request lacks :method, :scheme or :path")
+		return 0, badRequest("the request lacks :method, :scheme or :path")
 	}
 	for _, f := range fields {
 		switch f.Name {
 		case "connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade", ":status", ":protocol":
-			return h, 0, badRequest("an HTTP/2 request must not have the field " + f.Name)
+			return 0, badRequest("an HTTP/2 request must not have the field " + f.Name)
 		case "te":
 			if !strings.EqualFold(f.Value, "trailers") {
-				return h, 0, badRequest("in HTTP/2 the field te may only say trailers")
+				return 0, badRequest("in HTTP/2 the field te may only say trailers")
 			}
 		case "content-length":
 			n, err := strconv.ParseInt(f.Value, 10, 64)
 			if err != nil || n < 0 || length >= 0 && n != length {
-				return h, 0, badRequest(http1.ErrLength.Error())
+				return 0, badRequest(http1.ErrLength.Error())
 			}
 			length = n
 		}
 	}
-	return h, length, nil
+	return length, nil
 }
 
-func responseHead(fields h2.Fields) (_ *Head, err error) {
+// setResponse makes h the head of an HTTP/2 response.
+func (h *Head) setResponse(fields h2.Fields) (err error) {
 	defer panics.Recover(panics.HTTP2, &err)
 	panics.Failpoint(panics.HTTP2)
 	text := fields.Get(":status")
 	status, err := strconv.Atoi(text)
 	if err != nil || len(text) != 3 || status < 100 || status == http.StatusSwitchingProtocols {
-		return nil, MalformedError("the response has no valid :status")
+		return MalformedError("the response has no valid :status")
 	}
-	return &Head{Status: status, fields: fields}, nil
+	*h = Head{Status: status, fields: fields}
+	return nil
 }
 
 func (p Part) http2() h2.Part {

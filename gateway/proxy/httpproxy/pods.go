@@ -207,12 +207,14 @@ func (x *PodExchange) pool() {
 func (x *PodExchange) Close(r Result) {
 	x.Exchange.Close(r)
 	x.pick.Done()
+	if x.conn.h2 != nil { // it has stayed in the pool, and sweep drops it once it is closed
+		return
+	}
 	x.pods.mu.Lock()
 	defer x.pods.mu.Unlock()
-	switch {
-	case x.conn.isClosed():
+	if x.conn.isClosed() {
 		delete(x.pods.conns, x.conn)
-	case x.conn.h2 == nil:
+	} else {
 		x.pool()
 	}
 }

@@ -17,7 +17,7 @@ const probeAgent = "causeway-drill"
 // NewProbe returns a request that asks nothing of a service with that appProtocol: OPTIONS * or, for gRPC, the standard
 // health check. host must be a DNS name.
 func NewProbe(appProtocol, host string) *Request {
-	first := Part{End: true}
+	first := Part{Head: new(Head), End: true}
 	fields := func(method, path string) h2.Fields {
 		return h2.Fields{{Name: ":method", Value: method}, {Name: ":scheme", Value: "http"}, {Name: ":authority", Value: host},
 			{Name: ":path", Value: path}, {Name: "user-agent", Value: probeAgent}}
@@ -25,10 +25,10 @@ func NewProbe(appProtocol, host string) *Request {
 	switch strings.ToLower(appProtocol) {
 	case "grpc":
 		grpc := h2.Fields{{Name: "content-type", Value: "application/grpc"}, {Name: "te", Value: "trailers"}}
-		first.Head, _, _ = requestHead(append(fields(http.MethodPost, "/grpc.health.v1.Health/Check"), grpc...)) // it is well-formed
-		first.Data = make([]byte, 5)                                                                             // an empty message
+		_, _ = first.Head.setRequest(append(fields(http.MethodPost, "/grpc.health.v1.Health/Check"), grpc...)) // it is well-formed
+		first.Data = make([]byte, 5)                                                                           // an empty message
 	case "http2", "h2c", "kubernetes.io/h2c":
-		first.Head, _, _ = requestHead(fields(http.MethodOptions, "*"))
+		_, _ = first.Head.setRequest(fields(http.MethodOptions, "*"))
 	default:
 		head, _ := http1.ParseRequest("OPTIONS * HTTP/1.1\r\nHost: " + host + "\r\nUser-Agent: " + probeAgent + "\r\n\r\n")
 		first.Head = headOf(head)

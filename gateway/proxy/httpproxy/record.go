@@ -185,10 +185,11 @@ type recordReader struct {
 	// method is the request's where a response is read, and "" where the request is.
 	method string
 
+	slot   headSlot // an informational head has been passed on before the next one is read
 	pod    Choice
 	timing Timing
 	note   PodNote
-	length int64 // as requestHead returns it
+	length int64 // as Head.setRequest returns it
 	final  bool  // the final head has been read
 	body   http1.Body
 	data   int  // bytes that are left of a data record
@@ -329,14 +330,15 @@ func (r *recordReader) parseHead(payload []byte) (head *Head, err error) {
 		if err != nil {
 			return nil, err
 		}
+		head = &r.slot.head
 		if r.method != "" {
-			return responseHead(fields)
+			return head, head.setResponse(fields)
 		}
-		head, r.length, err = requestHead(fields)
+		r.length, err = head.setRequest(fields)
 		return head, err
 	}
 	r.length = -1
-	if head, err = parseHTTP1(string(payload), r.method); err != nil {
+	if head, err = r.slot.parseHTTP1(string(payload), r.method); err != nil {
 		return nil, err
 	}
 	if r.method == "" && head.needsOwnConnection() {

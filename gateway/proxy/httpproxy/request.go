@@ -69,10 +69,15 @@ type Request struct {
 	tee          func([]byte) // nil unless the request is mirrored
 }
 
-// newRequest takes the first part of a request. length is as requestHead returns it.
-// Its server calls cancel when the client has gone.
+// newRequest is begin for a request with an allocation of its own.
 func newRequest(c client, first Part, length int64) *Request {
-	r := &Request{Head: first.Head, outgoing: first.Head, client: c, declared: length}
+	return new(Request).begin(c, first, length)
+}
+
+// begin gives an unused request its first part, and returns r. length is as Head.setRequest returns it.
+// Its server calls cancel when the client has gone.
+func (r *Request) begin(c client, first Part, length int64) *Request {
+	r.Head, r.outgoing, r.client, r.declared = first.Head, first.Head, c, length
 	r.written.post = first.Head.Method == http.MethodPost
 	r.ctx, r.end = context.WithCancelCause(context.Background())
 	if err := r.keep(first); err != nil {
@@ -270,10 +275,8 @@ func (r *Request) Fail(e *Error) {
 	}
 	if r.written.own = e; r.Head.HTTP2() && e.Unprocessed {
 		r.refused = true
-	} else if r.Head.HTTP2() {
-		r.Respond(e.http2(r.Head))
 	} else {
-		r.Respond(e.http1(r.Head.Method))
+		r.Respond(e.response(r.Head))
 	}
 }
 

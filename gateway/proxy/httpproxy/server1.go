@@ -116,7 +116,7 @@ func (c *http1Client) readHead() (head *Head, unread []byte, err error) {
 	if err != nil {
 		return nil, nil, c.headError(err)
 	}
-	if head, err = parseHTTP1(raw, ""); err != nil {
+	if head, err = new(headSlot).parseHTTP1(raw, ""); err != nil {
 		return nil, nil, err
 	}
 	if head.needsOwnConnection() {

@@ -60,7 +60,9 @@ func (s *Server) serveHTTP2(c ClientConn, unread []byte, gate Gate, handle func(
 
 func (s *Server) serveStream(stream *h2.Stream, handle func(*Request)) {
 	first, _ := stream.Read() // the head is there
-	head, length, err := requestHead(first.Head)
+	c := &http2Client{stream: stream}
+	head := &c.head
+	length, err := head.setRequest(first.Head)
 	if errors.Is(err, panics.ErrPanic) {
 		stream.Close(http2.ErrCodeInternal)
 		return
@@ -74,7 +76,8 @@ func (s *Server) serveStream(stream *h2.Stream, handle func(*Request)) {
 		stream.Close(e.closingCode())
 		return
 	}
-	r := newRequest(http2Client{stream}, Part{Head: head, Data: first.Data, Trailer: first.Trailer, End: first.End}, length)
+	r := c.request.begin(c, Part{Head: head, Data: first.Data, Trailer: first.Trailer, End: first.End}, length)
+	stream.FreeData() // the request has its own copy
 	stream.OnFail(func(error) { r.cancel(errClientGone) })
 	r.serve(handle)
 	if trailer := grpcFailure(r); trailer != nil {
@@ -123,12 +126,16 @@ func (e *Error) closingCode() http2.ErrCode {
 	return http2.ErrCodeNo
 }
 
-// http2Client is the stream of an HTTP/2 client.
-type http2Client struct{ stream *h2.Stream }
+// http2Client is the stream of an HTTP/2 client, with its request.
+type http2Client struct {
+	stream  *h2.Stream
+	head    Head
+	request Request
+}
 
-func (c http2Client) read() (Part, error) {
+func (c *http2Client) read() (Part, error) {
 	p, err := c.stream.Read()
 	return Part{Data: p.Data, Trailer: p.Trailer, End: p.End}, err
 }
 
-func (c http2Client) write(p Part) error { return c.stream.Write(p.http2()) }
+func (c *http2Client) write(p Part) error { return c.stream.Write(p.http2()) }

@@ -17,9 +17,10 @@ type StreamExchange struct {
 	complete bool
 }
 
-// NewStreamExchange takes a stream that was opened for the request with that head.
-func NewStreamExchange(conn *tunnel.Conn, request *Head) *StreamExchange {
-	return &StreamExchange{conn: conn, response: recordReader{in: input{from: conn}, http2: request.HTTP2(), method: request.Method}}
+// Begin gives an unused exchange a stream that was opened for the request with that head, and returns x.
+func (x *StreamExchange) Begin(conn *tunnel.Conn, request *Head) *StreamExchange {
+	x.conn, x.response.in.from, x.response.http2, x.response.method = conn, conn, request.HTTP2(), request.Method
+	return x
 }
 
 // Write implements Exchange.
@@ -84,7 +85,7 @@ type streamClient struct {
 	told    bool // the peer knows which pod has the request, and the timing if there is one
 	timing  Timing
 	// served is the request once it has arrived, which was at arrived.
-	served  *Request
+	served  Request
 	arrived time.Time
 }
 
@@ -146,9 +147,9 @@ func ServeStream(conn *tunnel.Conn, request tunnel.HTTPRequest, x *PodExchange, 
 		conn.Stream().Abort()
 		return err
 	}
-	r := newRequest(c, first, c.request.length)
+	r := c.served.begin(c, first, c.request.length)
 	c.request.in.release() // the request has its own copy
-	c.served, c.arrived = r, stopwatch.Start()
+	c.arrived = stopwatch.Start()
 	begin(r)
 	conn.Notify(func(err error) {
 		if errors.Is(err, io.EOF) {
