@@ -19,6 +19,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/e2e/observe/scrapebench"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admin"
 	"github.com/causeway-mesh/causeway/gateway/telemetry"
@@ -80,8 +81,8 @@ func busyGateway(t *testing.T, targets, callers int, traceID string) http.Handle
 			}
 			for i, took := range durations {
 				status := [...]int{200, 404, 503}[i%3]
-				requests.Responded(tbl, c, telemetry.ProtocolHTTP, status)
-				requests.Observe(tbl, telemetry.Request{Cluster: c, Protocol: telemetry.ProtocolHTTP, Status: status, Result: telemetry.Success, Duration: took, TraceID: traceID})
+				requests.Responded(tbl, c, callstats.HTTP, status)
+				requests.Observe(tbl, callstats.Result{Cluster: c, Protocol: callstats.HTTP, Status: status, End: callstats.Success, Duration: took, TraceID: traceID})
 			}
 		}
 		for n := range callers {

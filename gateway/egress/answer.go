@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/pods/tcpresult"
@@ -54,7 +55,7 @@ func (p *passage) endAnswer(res tunnel.Result, err error) {
 // taken counts a connection that an endpoint has accepted. At an ill target acceptance means little, so the count waits
 // for the answer.
 func (v *visit) taken(t *table.Table, ill bool) {
-	v.e.deps.Recorder.Calls().Waited(v.port, v.rec.Connect)
+	v.e.deps.Recorder.Calls().Port(v.port).Waited(v.rec.Connect)
 	if v.open == nil {
 		v.open = v.e.deps.Recorder.Requests().Service(v.port)
 		v.open.Opened(v.rec.Client.Addr())
@@ -71,33 +72,32 @@ func (v *visit) count(o degraded.Outcome) {
 		return
 	}
 	v.uncounted = nil
-	calls := v.e.deps.Recorder.Calls()
-	if v.failed = o == degraded.Failed || o == degraded.Dropped || o == degraded.Abandoned; v.failed {
-		calls.Failed(v.port)
+	v.failed = o == degraded.Failed || o == degraded.Dropped || o == degraded.Abandoned
+	v.e.deps.Recorder.Calls().Port(v.port).Count(v.failed)
+	if v.failed {
 		if v.failedBy, v.failure = table.SourcePod, (table.Failure{Kind: table.ErrorReset}); o == degraded.Abandoned {
 			v.failedBy, v.failure = table.SourceCaller, table.Failure{}
 		}
-		v.observe(t, telemetry.Failure)
+		v.observe(t, callstats.Failure)
 		return
 	}
-	calls.Served(v.port)
-	v.observe(t, telemetry.Success)
+	v.observe(t, callstats.Success)
 }
 
 // observe counts a connection or flow once an endpoint has accepted it, or none has.
-func (v *visit) observe(t *table.Table, result telemetry.Result) {
-	r := telemetry.Request{Cluster: v.rec.Cluster, Protocol: v.protocol(), Result: result, Duration: time.Since(v.began), TraceID: v.rec.TraceID, FailedBy: v.failedBy, Failure: v.failure, Client: v.rec.Client.Addr()}
+func (v *visit) observe(t *table.Table, result callstats.End) {
+	r := callstats.Result{Cluster: v.rec.Cluster, Protocol: v.protocol(), End: result, Duration: time.Since(v.began), TraceID: v.rec.TraceID, FailedBy: v.failedBy, Failure: v.failure, Client: v.rec.Client.Addr()}
 	if v.rec.Connect > 0 {
 		r.Duration = v.rec.Connect // it may be counted later
 	}
 	v.e.deps.Recorder.Requests().Service(v.port).Observe(t, r)
 }
 
-func (v *visit) protocol() telemetry.Protocol {
+func (v *visit) protocol() callstats.Protocol {
 	if v.port.Protocol == federation.UDP {
-		return telemetry.ProtocolUDP
+		return callstats.UDP
 	}
-	return telemetry.ProtocolTCP
+	return callstats.TCP
 }
 
 // connect runs a search, and counts where its time has gone or notes who has made it fail.

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
@@ -383,7 +384,7 @@ func (e *Egress) awaitCPU(l listener, c *socket.Conn) bool {
 	if !ok {
 		e.deps.Recorder.Shed(admission.NoCPU)
 		e.deps.Recorder.ShedForCPU(to.Port, "")
-		e.deps.Recorder.Requests().Service(to.Port).Observe(t, telemetry.Request{Protocol: telemetry.ProtocolTCP, Result: telemetry.Failure, Duration: age, FailedBy: table.SourceGateway, Client: c.Remote().Addr()})
+		e.deps.Recorder.Requests().Service(to.Port).Observe(t, callstats.Result{Protocol: callstats.TCP, End: callstats.Failure, Duration: age, FailedBy: table.SourceGateway, Client: c.Remote().Addr()})
 	}
 	return ok
 }

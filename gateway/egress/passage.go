@@ -166,7 +166,7 @@ func (p *passage) end(res tunnel.Result, err error) {
 		p.rec.Outcome = "reset"
 	}
 	if err != nil && !res.LocalFailed && !p.failed && !p.session.Spared() && p.ctx.Err() == nil && !upstream.Denied(err) {
-		p.e.deps.Recorder.Calls().Failed(p.port)
+		p.e.deps.Recorder.Calls().Port(p.port).Count(true)
 	}
 	p.visit.end()
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/egress/downstream"
 	"github.com/causeway-mesh/causeway/gateway/inflight"
@@ -192,12 +193,12 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 			err = context.Cause(connecting) // the rule's timeout
 		}
 		v.rec.Outcome, v.rec.Err = "unreachable", err
-		result := telemetry.Canceled
+		result := callstats.Canceled
 		if upstream.Denied(err) {
-			v.rec.Outcome, result = "denied", telemetry.Denied
+			v.rec.Outcome, result = "denied", callstats.Denied
 		} else if !upstream.ClientGone(err) && ctx.Err() == nil {
-			result = telemetry.Failure
-			calls.Failed(v.port)
+			result = callstats.Failure
+			calls.Port(v.port).Count(true)
 		}
 		v.observe(tbl, result) // a refusal is counted before its client learns of it
 		if refusal := downstream.ProxyError(&route, err); v.handedOver && httpproxy.Refuse(c, head, refusal) {
@@ -205,7 +206,7 @@ func (v *visit) reach(ctx context.Context, c *socket.Conn, tbl *table.Table, rou
 		} else {
 			tunnel.Reset(c)
 		}
-		if result == telemetry.Failure { // these may wait for the log
+		if result == callstats.Failure { // these may wait for the log
 			way.CountForbidden(err)
 			way.CountShed()
 		}

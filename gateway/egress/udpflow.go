@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/inflight"
@@ -55,7 +56,9 @@ func (u *udpPorts) visit(f *udp.Flow, key flowKey) {
 		return
 	}
 	v.rec.Connect, v.rec.Outcome = time.Since(v.began), "ok"
-	e.deps.Recorder.Calls().Taken(v.port, v.rec.Connect)
+	calls := e.deps.Recorder.Calls().Port(v.port)
+	calls.Count(false)
+	calls.Waited(v.rec.Connect)
 
 	up.Attempt.Tell(degraded.Served) // a flow need not get an answer; a refusal corrects this
 	send, pace := key.port.Sender(key.client), e.pace(to.Port)
@@ -84,7 +87,7 @@ func (u *udpPorts) search(flow context.Context, to destination, first *upstream.
 	if !e.deps.Room.Start(admission.Call{Port: to.Port, Priority: route.Priority, Timeout: u.cfg.MaxDelay}) {
 		e.deps.Recorder.ShedForCPU(to.Port, "")
 		v.failedBy = upstream.SourceOf(upstream.ErrNoCPU)
-		v.observe(table, telemetry.Failure)
+		v.observe(table, callstats.Failure)
 		return upstream.Conn{}, upstream.ErrNoCPU
 	}
 	ctx, cancel := context.WithTimeoutCause(flow, max(u.cfg.MaxDelay, e.cfg.AttemptMin), upstream.ErrConnectBudget)
@@ -93,12 +96,12 @@ func (u *udpPorts) search(flow context.Context, to destination, first *upstream.
 	search.Early = first
 	up, err := v.connect(ctx, search)
 	if err == nil {
-		v.observe(table, telemetry.Success)
+		v.observe(table, callstats.Success)
 	} else if upstream.Denied(err) {
-		v.observe(table, telemetry.Denied)
+		v.observe(table, callstats.Denied)
 	} else if flow.Err() == nil {
-		v.observe(table, telemetry.Failure)
-		e.deps.Recorder.Calls().Failed(v.port)
+		v.observe(table, callstats.Failure)
+		e.deps.Recorder.Calls().Port(v.port).Count(true)
 		search.CountForbidden(err)
 		search.CountShed()
 	}

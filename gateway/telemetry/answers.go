@@ -72,52 +72,32 @@ func (h *answerHistory) turn(now time.Duration) {
 }
 
 // countAnswer counts what a caller has got, in the totals and in the window. The caller holds the target's lock.
-func (to *target) countAnswer(now time.Duration, r *Request, result Result) {
-	waited := r.Waited
-	if waited == 0 {
-		waited = r.Duration
-	}
-	if r.Left || result == Canceled && r.Status == 0 && waited < degraded.Impatient {
+func (to *target) countAnswer(now time.Duration, r *callstats.Result, v *callstats.Verdict) {
+	if r.Left || v.Answer == federation.AnswerAbandoned && v.Waited < degraded.Impatient {
 		return
 	}
 	h, recent := &to.answers, to.slot(now)
 	h.turn(now)
-	r.count(result, &recent.Answers, &recent.Writes)
-	r.count(result, &h.now.Counts, &h.now.Writes)
-	h.now.Waited[min(bits.Len64(uint64(max(waited-1, 0)/time.Millisecond)), len(h.now.Waited)-1)]++ //nolint:gosec // not negative
+	recent.Answers[v.Answer]++
+	h.now.Counts[v.Answer]++
+	if r.Write {
+		recent.Writes[v.Answer]++
+		h.now.Writes[v.Answer]++
+	}
+	h.now.Waited[min(bits.Len64(uint64(max(v.Waited-1, 0)/time.Millisecond)), len(h.now.Waited)-1)]++ //nolint:gosec // not negative
 	if r.Late {
 		h.now.Late++
 	}
 }
 
-func (r *Request) count(result Result, all, writes *federation.AnswerCounts) {
-	class := r.class(result)
-	if all[class]++; r.Write {
-		writes[class]++
-	}
-}
-
-func (r *Request) class(result Result) federation.AnswerClass {
-	switch answer := callstats.Of(r.Status, r.GRPCStatus).Answer; {
-	case result == Failure:
-		return federation.AnswerFailed
-	case result == Denied:
-		return federation.AnswerUnauthorized
-	case r.Status != 0:
-		return answer
-	case result == Canceled:
-		return federation.AnswerAbandoned
-	}
-	return federation.AnswerConnected
-}
-
 // Left counts a client that has given up. In HTTP/1 its request goes on, and may end much later, or with a response that nobody reads.
-func (s *Service) Left(t *table.Table, r Request) {
-	to, now := s.target(t, r.Cluster, r.Protocol), s.requests.now()
+func (s *Service) Left(t *table.Table, r callstats.Result) {
+	r.End = callstats.Canceled
+	to, v, now := s.target(t, r.Cluster, r.Protocol), r.Verdict(), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()
-	to.countAnswer(now, &r, Canceled)
-	s.countPair(to, now, &r, Canceled)
+	to.countAnswer(now, &r, &v)
+	s.countPair(to, now, &r, &v)
 }
 
 // Answers returns a port's totals by cluster: now, and as they were 15 to 30 s ago.

@@ -3,6 +3,7 @@ package telemetry
 import (
 	"math/bits"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -14,11 +15,13 @@ import (
 type Calls struct {
 	now func() time.Duration
 
-	mu    sync.Mutex
+	mu    sync.Mutex                            // comes before that of a callCount
 	ports map[federation.ServicePort]*callCount // only those that have something to say
 }
 
 type callCount struct {
+	mu       sync.Mutex
+	dropped  bool // it was idle, and has been taken out of ports
 	outcomes window
 	waits    histogram
 	// responses counts the late ones as failed.
@@ -31,43 +34,55 @@ func NewCalls(now func() time.Duration) *Calls {
 	return &Calls{now: now, ports: map[federation.ServicePort]*callCount{}}
 }
 
-// Taken counts a connection that an endpoint has accepted, wait after it was opened.
-func (c *Calls) Taken(sp federation.ServicePort, wait time.Duration) {
-	c.Served(sp)
-	c.Waited(sp, wait)
+// PortCalls counts the calls to one port. It looks the port up again only after that has been idle. Safe for concurrent use.
+type PortCalls struct {
+	all   *Calls
+	port  federation.ServicePort
+	count atomic.Pointer[callCount] // nil before the first call
 }
 
-// Waited counts how long an endpoint took to accept a connection whose requests count by themselves.
-func (c *Calls) Waited(sp federation.ServicePort, wait time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.of(sp).waits.add(c.now(), wait)
+// Port returns the counter of a port's calls. A caller may keep it for the life of a connection.
+func (c *Calls) Port(sp federation.ServicePort) *PortCalls { return &PortCalls{all: c, port: sp} }
+
+// lock returns the port's counts, whose lock the caller gives up.
+func (p *PortCalls) lock() *callCount {
+	if n := p.count.Load(); n != nil {
+		n.mu.Lock()
+		if !n.dropped {
+			return n
+		}
+		n.mu.Unlock()
+	}
+	p.all.mu.Lock()
+	defer p.all.mu.Unlock()
+	n := entry(p.all.ports, p.port)
+	p.count.Store(n)
+	n.mu.Lock()
+	return n
+}
+
+// Waited counts how long an endpoint took to accept a connection, a flow or a request.
+func (p *PortCalls) Waited(wait time.Duration) {
+	n := p.lock()
+	defer n.mu.Unlock()
+	n.waits.add(p.all.now(), wait)
 }
 
 // Responded counts how long a request waited for the head of its response, or in vain, against a promise.
-func (c *Calls) Responded(sp federation.ServicePort, wait, promised time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	n, now := c.of(sp), c.now()
+func (p *PortCalls) Responded(wait, promised time.Duration) {
+	n, now := p.lock(), p.all.now()
+	defer n.mu.Unlock()
 	n.responses.add(now, wait > promised)
 	n.heads.add(now, wait)
 }
 
-// Served counts a connection that was taken, or a request that was answered.
-func (c *Calls) Served(sp federation.ServicePort) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.of(sp).outcomes.add(c.now(), false)
+// Count counts a connection that was taken or a request that was answered or, with failed, one that nobody took or
+// that broke, by no doing of its client.
+func (p *PortCalls) Count(failed bool) {
+	n := p.lock()
+	defer n.mu.Unlock()
+	n.outcomes.add(p.all.now(), failed)
 }
-
-// Failed counts one that nobody took, or that broke, by no doing of its client.
-func (c *Calls) Failed(sp federation.ServicePort) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.of(sp).outcomes.add(c.now(), true)
-}
-
-func (c *Calls) of(sp federation.ServicePort) *callCount { return entry(c.ports, sp) }
 
 // Calls are the counts of this moment, without the ports that nobody called; never nil.
 // promised is how long acceptance may take at a port, 0 for as long as it likes. The map is the
@@ -78,22 +93,29 @@ func (c *Calls) Calls(promised func(federation.ServicePort) time.Duration) map[f
 	now := c.now()
 	out := make(map[federation.ServicePort]table.PortCalls, len(c.ports))
 	for sp, n := range c.ports {
-		var calls table.PortCalls
-		calls.Outcomes, calls.Failed = n.outcomes.sum(now)
-		calls.Slowest = n.waits.p99(now)
-		if bound := promised(sp); bound > 0 && calls.Slowest > 0 {
-			calls.Late = min(n.waits.above(now, bound), calls.Outcomes)
-		}
-		if calls.Responses, calls.LateResponses = n.responses.sum(now); calls.Responses > 0 {
-			calls.SlowestResponse = n.heads.p99(now)
-		}
-		if calls == (table.PortCalls{}) {
+		if calls := n.report(now, promised(sp)); calls != (table.PortCalls{}) {
+			out[sp] = calls
+		} else {
 			delete(c.ports, sp)
-			continue
 		}
-		out[sp] = calls
 	}
 	return out
+}
+
+// report sums the window up, and marks the counts as dropped if it is empty.
+func (n *callCount) report(now, promised time.Duration) (calls table.PortCalls) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	calls.Outcomes, calls.Failed = n.outcomes.sum(now)
+	calls.Slowest = n.waits.p99(now)
+	if promised > 0 && calls.Slowest > 0 {
+		calls.Late = min(n.waits.above(now, promised), calls.Outcomes)
+	}
+	if calls.Responses, calls.LateResponses = n.responses.sum(now); calls.Responses > 0 {
+		calls.SlowestResponse = n.heads.p99(now)
+	}
+	n.dropped = calls == table.PortCalls{}
+	return calls
 }
 
 // buckets of a histogram are eighths of powers of two of a microsecond: a figure is at

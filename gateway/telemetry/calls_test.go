@@ -17,7 +17,7 @@ func nothing(federation.ServicePort) time.Duration { return 0 }
 func TestWhatIsAcceptedLaterThanPromisedIsCounted(t *testing.T) {
 	c := NewCalls(func() time.Duration { return 0 })
 	for i := range 30 {
-		c.Taken(checkout, time.Duration(i+1)*100*time.Millisecond)
+		taken(c.Port(checkout), time.Duration(i+1)*100*time.Millisecond)
 	}
 	second := func(federation.ServicePort) time.Duration { return time.Second }
 	if got := c.Calls(second)[checkout]; got.Late < 18 || got.Late > 20 {
@@ -38,10 +38,10 @@ func TestCallsAreForgottenAfterTheWindow(t *testing.T) {
 		}
 	}
 	want("at first", calls{})
-	c.Taken(checkout, time.Millisecond)
-	c.Failed(checkout)
+	taken(c.Port(checkout), time.Millisecond)
+	c.Port(checkout).Count(true)
 	now = 5 * time.Second
-	c.Failed(checkout)
+	c.Port(checkout).Count(true)
 	want("within the window", calls{checkout: {Outcomes: 3, Failed: 2, Slowest: 1024 * time.Microsecond}})
 	now = table.UseWindow
 	want("the first two have left it", calls{checkout: {Outcomes: 1, Failed: 1}})
@@ -55,14 +55,14 @@ func TestCallsAreForgottenAfterTheWindow(t *testing.T) {
 func TestSlowestIsTheNinetyNinthOfAHundred(t *testing.T) {
 	c := NewCalls(func() time.Duration { return 0 })
 	for range 198 {
-		c.Taken(checkout, 10*time.Millisecond)
+		taken(c.Port(checkout), 10*time.Millisecond)
 	}
-	c.Taken(checkout, time.Second)
-	c.Taken(checkout, time.Second)
+	taken(c.Port(checkout), time.Second)
+	taken(c.Port(checkout), time.Second)
 	if got := c.Calls(nothing)[checkout].Slowest; got < 10*time.Millisecond || got > 12*time.Millisecond {
 		t.Errorf("two of 200 are slower: %s", got)
 	}
-	c.Taken(checkout, time.Second)
+	taken(c.Port(checkout), time.Second)
 	if got := c.Calls(nothing)[checkout].Slowest; got < time.Second || got > 1125*time.Millisecond {
 		t.Errorf("three of 201 are: %s", got)
 	}
@@ -77,5 +77,26 @@ func TestABucketHoldsWhatIsBelowItsEndAndNoMoreThanAnEighthBelow(t *testing.T) {
 		if d > 8*time.Microsecond && d < 60*time.Second && float64(u) > 1.13*float64(d+time.Microsecond) {
 			t.Fatalf("%s is in the bucket up to %s", d, u)
 		}
+	}
+}
+
+func taken(p *PortCalls, wait time.Duration) {
+	p.Count(false)
+	p.Waited(wait)
+}
+
+func TestAKeptCounterCountsAgainAfterItsPortWasIdle(t *testing.T) {
+	var now time.Duration
+	c := NewCalls(func() time.Duration { return now })
+	kept := c.Port(checkout)
+	kept.Count(false)
+	now = 3 * table.UseWindow
+	if got := c.Calls(nothing); len(got) != 0 {
+		t.Fatalf("the port is not idle: %v", got)
+	}
+	c.Port(checkout).Count(false)
+	kept.Count(true)
+	if d := cmp.Diff(calls{checkout: {Outcomes: 2, Failed: 1}}, c.Calls(nothing)); d != "" {
+		t.Error(d)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
@@ -46,7 +47,7 @@ type pairCount struct {
 }
 
 // countPair counts a call for its caller. The calling goroutine holds the target's lock.
-func (s *Service) countPair(to *target, now time.Duration, r *Request, result Result) {
+func (s *Service) countPair(to *target, now time.Duration, r *callstats.Result, v *callstats.Verdict) {
 	p := s.requests.pairs
 	who := p.callerAt(r.Client)
 	n := to.pairs[who]
@@ -60,19 +61,17 @@ func (s *Service) countPair(to *target, now time.Duration, r *Request, result Re
 		}
 		to.pairs[who] = n
 	}
+	result := v.End
 	if r.AccessDenied {
-		result = Denied
+		result = callstats.Denied
 	}
 	recent := n.recent.turn(now)
-	if recent.Count++; r.Waited > 0 {
-		recent.Time += r.Waited
-	} else {
-		recent.Time += r.Duration
-	}
+	recent.Count++
+	recent.Time += v.Waited
 	switch {
-	case result == Failure, result == Denied:
+	case result == callstats.Failure, result == callstats.Denied:
 		recent.Failed++
-	case result == Canceled && r.Status == 0:
+	case result == callstats.Canceled && r.Status == 0:
 		recent.Left++
 	}
 	if pruned := p.pruned.Load(); n.pruned != pruned { // a caller may be exported again before its counts are freed
@@ -89,7 +88,7 @@ func (s *Service) countPair(to *target, now time.Duration, r *Request, result Re
 	counter.Inc()
 }
 
-func (p *pairs) series(who caller, service string, regions regionPair, result Result) prometheus.Counter {
+func (p *pairs) series(who caller, service string, regions regionPair, result callstats.End) prometheus.Counter {
 	name := otherCaller
 	if who != (caller{}) {
 		name = who.Value().String()

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
@@ -52,9 +53,9 @@ func TestACallIsCountedForTheServiceThatHasItsAddressNow(t *testing.T) {
 		tbl := exporting(step.endpoints)
 		now += table.UseWindow
 		r.SetCallers(tbl)
-		back.Observe(tbl, Request{Cluster: "here", Result: Success, Status: 503, Waited: time.Second, Duration: time.Hour, Client: client})
-		back.Left(tbl, Request{Cluster: "here", Waited: time.Second, Client: client})
-		back.Observe(tbl, Request{Cluster: "here", Result: Canceled, Left: true, Duration: time.Hour, Client: client})
+		back.Observe(tbl, callstats.Result{Cluster: "here", End: callstats.Success, Status: 503, Waited: time.Second, Duration: time.Hour, Client: client})
+		back.Left(tbl, callstats.Result{Cluster: "here", Waited: time.Second, Client: client})
+		back.Observe(tbl, callstats.Result{Cluster: "here", End: callstats.Canceled, Left: true, Duration: time.Hour, Client: client})
 		want := table.PairStats{Count: 2, Failed: 1, Left: 1, Time: 2 * time.Second}
 		if step.caller != "" {
 			want.Open = 1
@@ -79,7 +80,7 @@ func TestPairsAndTheirSeriesAreBoundedAndLoseNoCall(t *testing.T) {
 	r, tbl := newRequests(registry, func() time.Duration { return 0 }), exporting(endpoints)
 	r.SetCallers(tbl)
 	for i := range callers {
-		r.Service(inShop("back")).Observe(tbl, Request{Cluster: "here", Result: Success, Client: address(i)})
+		r.Service(inShop("back")).Observe(tbl, callstats.Result{Cluster: "here", End: callstats.Success, Client: address(i)})
 	}
 	if got := byCaller(r); len(got) != table.MaxReportedPairs+1 || got[""].Count != 1000 {
 		t.Errorf("%d callers, and %d calls of others", len(got), got[""].Count)
@@ -108,7 +109,7 @@ func TestACallerThatIsExportedAgainGetsItsSeriesBack(t *testing.T) {
 	r, tbl := newRequests(prometheus.NewRegistry(), func() time.Duration { return 0 }), exporting(map[string]string{"front": "10.0.0.1:80"})
 	r.SetCallers(tbl)
 	for range 2 {
-		r.Service(inShop("back")).Observe(tbl, Request{Cluster: "here", Result: Success, Client: netip.MustParseAddr("10.0.0.1")})
+		r.Service(inShop("back")).Observe(tbl, callstats.Result{Cluster: "here", End: callstats.Success, Client: netip.MustParseAddr("10.0.0.1")})
 		series := make(chan prometheus.Metric, 8)
 		if r.pairs.total.Collect(series); len(series) != 1 {
 			t.Fatalf("%d series, want that of shop/front", len(series))

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
@@ -27,8 +28,8 @@ func numbered(n int) federation.ServicePort {
 	return federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: fmt.Sprint("s", n)}, Port: 80}
 }
 
-func served(c federation.ClusterName) Request {
-	return Request{Cluster: c, Protocol: ProtocolHTTP, Status: 200, Result: Success, Duration: 70 * time.Millisecond}
+func served(c federation.ClusterName) callstats.Result {
+	return callstats.Result{Cluster: c, Protocol: callstats.HTTP, Status: 200, End: callstats.Success, Duration: 70 * time.Millisecond}
 }
 
 func newTestRequests(now *time.Duration) *Requests {
@@ -37,12 +38,12 @@ func newTestRequests(now *time.Duration) *Requests {
 
 func TestRequestsAreCountedByRegionPairAndStatus(t *testing.T) {
 	r, tbl := newTestRequests(new(time.Duration)), importing(numbered(0))
-	call := func(status string) Request {
-		return Request{Cluster: "east-1", Protocol: ProtocolGRPC, Status: 200, GRPCStatus: status, Result: Success}
+	call := func(status string) callstats.Result {
+		return callstats.Result{Cluster: "east-1", Protocol: callstats.GRPC, Status: 200, GRPCStatus: status, End: callstats.Success}
 	}
-	for _, one := range []Request{
+	for _, one := range []callstats.Result{
 		served("east-1"), served("east-2"), served("home"), served("left"), call("5"), call("14"), call("17"), call("made up"),
-		{Protocol: ProtocolHTTP, Status: 503, Result: Success}, {Cluster: "home", Protocol: ProtocolTCP, Result: Canceled},
+		{Protocol: callstats.HTTP, Status: 503, End: callstats.Success}, {Cluster: "home", Protocol: callstats.TCP, End: callstats.Canceled},
 	} {
 		r.Service(numbered(0)).Observe(tbl, one)
 	}
@@ -66,8 +67,8 @@ func TestRequestsAreCountedByRegionPairAndStatus(t *testing.T) {
 func TestCountingARequestAllocatesNothing(t *testing.T) {
 	s, tbl := newTestRequests(new(time.Duration)).Service(numbered(0)), importing(numbered(0))
 	if n := testing.AllocsPerRun(100, func() {
-		s.Responded(tbl, "east-1", ProtocolGRPC, 200)
-		s.Observe(tbl, Request{Cluster: "east-1", Protocol: ProtocolGRPC, Status: 200, GRPCStatus: "14", Result: Success})
+		s.Responded(tbl, "east-1", callstats.GRPC, 200)
+		s.Observe(tbl, callstats.Result{Cluster: "east-1", Protocol: callstats.GRPC, Status: 200, GRPCStatus: "14", End: callstats.Success})
 		s.Observe(tbl, served("home"))
 	}); n != 0 {
 		t.Errorf("%g allocations", n)
@@ -161,7 +162,9 @@ func TestAClientThatGivesUpIsReportedAtOnceAndItsLateAnswerIsNot(t *testing.T) {
 	r, tbl := newTestRequests(new(time.Duration)), importing(numbered(0))
 	s, late := r.Service(numbered(0)), served("east-1")
 	late.Left = true
-	for _, step := range []func(){func() { s.Left(tbl, Request{Cluster: "east-1", Protocol: ProtocolHTTP, Waited: 3 * time.Second}) }, func() { s.Observe(tbl, late) }} {
+	for _, step := range []func(){func() {
+		s.Left(tbl, callstats.Result{Cluster: "east-1", Protocol: callstats.HTTP, Waited: 3 * time.Second})
+	}, func() { s.Observe(tbl, late) }} {
 		step()
 		if got := r.Recent()[numbered(0)]["east-1"].Answers; got != (federation.AnswerCounts{federation.AnswerAbandoned: 1}) {
 			t.Errorf("answers: %v", got)

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
@@ -29,7 +30,7 @@ type Service struct {
 // target holds the series of one port's requests of one protocol to one cluster.
 type target struct {
 	cluster  federation.ClusterName
-	protocol Protocol
+	protocol callstats.Protocol
 	regions  regionPair
 	duration prometheus.Observer
 
@@ -69,26 +70,27 @@ func regionsOf(t *table.Table, c federation.ClusterName) regionPair {
 // maxTraceID is the length of a W3C trace ID. The client library panics on an exemplar that is too long.
 const maxTraceID = 32
 
-// Observe counts an ended request that was routed by the table t.
-func (s *Service) Observe(t *table.Table, r Request) {
-	to, o, now := s.target(t, r.Cluster, r.Protocol), r.outcome(), s.requests.now()
+// Observe counts an ended call that was routed by the table t.
+func (s *Service) Observe(t *table.Table, r callstats.Result) {
+	to, v, now := s.target(t, r.Cluster, r.Protocol), r.Verdict(), s.requests.now()
+	failed := v.End == callstats.Failure
 	to.mu.Lock()
-	total := s.total(to, o)
+	total := s.total(to, outcomeOf(&r, &v))
 	recent := to.slot(now)
-	recent.Observe(r.Duration, o.result == Failure)
+	recent.Observe(r.Duration, failed)
 	recent.ObserveStatus(r.Status)
-	if o.result == Failure {
+	if failed {
 		recent.Split.Calls[r.FailedBy]++
 	}
-	if r.Status >= http.StatusMultipleChoices || r.GRPCStatus != "" || o.result == Failure {
-		r.countOutcome(&recent.Outcomes, o.result)
+	if r.Status >= http.StatusMultipleChoices || r.GRPCStatus != "" || failed {
+		countOutcome(&recent.Outcomes, &r, &v)
 	}
-	if r.AccessDenied || o.result == Denied {
+	if r.AccessDenied || v.End == callstats.Denied {
 		recent.Denied++
 	}
-	to.countAnswer(now, &r, o.result)
+	to.countAnswer(now, &r, &v)
 	if !r.Left {
-		s.countPair(to, now, &r, o.result)
+		s.countPair(to, now, &r, &v)
 	}
 	to.mu.Unlock()
 
@@ -101,7 +103,7 @@ func (s *Service) Observe(t *table.Table, r Request) {
 }
 
 // Responded counts the head of a cluster's HTTP response, or with status 0 that none has come.
-func (s *Service) Responded(t *table.Table, c federation.ClusterName, p Protocol, status int) {
+func (s *Service) Responded(t *table.Table, c federation.ClusterName, p callstats.Protocol, status int) {
 	to, class := s.target(t, c, p), status/100
 	to.mu.Lock()
 	defer to.mu.Unlock()
@@ -131,7 +133,7 @@ func (s *Service) all() []*target {
 	return nil
 }
 
-func (s *Service) find(c federation.ClusterName, p Protocol) *target {
+func (s *Service) find(c federation.ClusterName, p callstats.Protocol) *target {
 	for _, to := range s.all() {
 		if to.cluster == c && to.protocol == p {
 			return to
@@ -140,7 +142,7 @@ func (s *Service) find(c federation.ClusterName, p Protocol) *target {
 	return nil
 }
 
-func (s *Service) target(t *table.Table, c federation.ClusterName, p Protocol) *target {
+func (s *Service) target(t *table.Table, c federation.ClusterName, p callstats.Protocol) *target {
 	if to := s.find(c, p); to != nil {
 		return to
 	}

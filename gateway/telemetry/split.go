@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 )
 
@@ -47,7 +48,7 @@ func newPartMetric() *prometheus.SummaryVec {
 }
 
 // Timed counts the time of a try that a pod of the cluster has accepted.
-func (s *Service) Timed(t *table.Table, c federation.ClusterName, p Protocol, try Split) {
+func (s *Service) Timed(t *table.Table, c federation.ClusterName, p callstats.Protocol, try Split) {
 	to, now := s.target(t, c, p), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()
@@ -83,7 +84,7 @@ func (s *Service) part(to *target, part int) prometheus.Observer {
 }
 
 // TryFailed counts a try that has failed at a cluster. Its call may yet succeed.
-func (s *Service) TryFailed(t *table.Table, c federation.ClusterName, p Protocol, by table.Source, how table.Failure) {
+func (s *Service) TryFailed(t *table.Table, c federation.ClusterName, p callstats.Protocol, by table.Source, how table.Failure) {
 	to, now := s.target(t, c, p), s.requests.now()
 	to.mu.Lock()
 	defer to.mu.Unlock()

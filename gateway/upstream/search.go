@@ -14,6 +14,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
@@ -48,7 +49,7 @@ type Search struct {
 	// Counter counts the failed tries, as those of Protocol; nil counts none. FailedBy is set to who has made the latest fail,
 	// and Failure to how.
 	Counter  *telemetry.Service
-	Protocol telemetry.Protocol
+	Protocol callstats.Protocol
 	FailedBy table.Source
 	Failure  table.Failure
 	// Trace records the attempts; nil unless the client is sampled.

@@ -1,8 +1,8 @@
-// Package callstats says what the status of a response means, for everything in a gateway that counts or judges calls.
+// Package callstats says what became of a call, for everything in a gateway that counts or judges calls.
 //
-// It owns the meaning of HTTP statuses and gRPC codes. It leaves calls without a whole response to its callers. Pure; any goroutine.
+// It owns the record of a call, and the meaning of HTTP statuses and gRPC codes. It leaves counting to its callers. Pure; any goroutine.
 //
-// A call has two verdicts, because they answer different questions. Answer is what the caller got. Outcome is what that says
+// A status has two meanings, because they answer different questions. Answer is what the caller got. Outcome is what that says
 // of the server. They differ for 501 and 505, for a gRPC status that is not defined, and for DeadlineExceeded: the caller has
 // failed, but any server might answer so. Only the proxy knows whether a deadline has left the server time enough.
 package callstats

@@ -27,6 +27,7 @@ type backend struct {
 	s        *session
 	port     federation.ServicePort
 	requests *telemetry.Service
+	calls    *telemetry.PortCalls
 	// own are the sizes of the session's requests to the port, and usual those of all clients'.
 	own   sizes
 	usual *sizes
@@ -39,6 +40,7 @@ type backend struct {
 
 func (b *backend) init(s *session, port federation.ServicePort) {
 	b.s, b.port, b.requests, b.usual = s, port, s.recorder.Requests().Service(port), s.srv.sizes.of(port)
+	b.calls = s.recorder.Calls().Port(port)
 }
 
 // close is called after the session's life has ended.
@@ -151,7 +153,7 @@ func (b *backend) keep(l *link) error {
 // accepted notes that a pod has accepted a link, which replaces the earlier ones to its cluster: each would
 // cost the service a connection. An HTTP/2 client may have requests that are just going to one of those.
 func (b *backend) accepted(l *link, took time.Duration) {
-	b.s.connected(b.port, took)
+	b.s.connected(b, took)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.links = slices.DeleteFunc(b.links, func(old *link) bool {

@@ -3,10 +3,10 @@ package downstream
 import (
 	"time"
 
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/admission"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
-	"github.com/causeway-mesh/causeway/gateway/telemetry"
 )
 
 // TryStart implements httpproxy.Gate. While memory is short, an HTTP/2 request goes on to be refused for that.
@@ -26,12 +26,12 @@ func (s *session) TurnAway() bool {
 	if !s.srv.deps.Room.TurnAway(s.home.port) {
 		return false
 	}
-	t, protocol := s.srv.deps.Table(), telemetry.ProtocolHTTP
+	t, protocol := s.srv.deps.Table(), callstats.HTTP
 	if t.Routes[s.home.port].AppProtocol == "grpc" { // nobody has read the request's content type
-		protocol = telemetry.ProtocolGRPC
+		protocol = callstats.GRPC
 	}
 	s.recorder.ShedForCPU(s.home.port, "")
-	s.home.requests.Observe(t, telemetry.Request{Protocol: protocol, Result: telemetry.Failure, FailedBy: table.SourceGateway, Client: s.client.Addr()})
+	s.home.requests.Observe(t, callstats.Result{Protocol: protocol, End: callstats.Failure, FailedBy: table.SourceGateway, Client: s.client.Addr()})
 	return true
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded"
 	"github.com/causeway-mesh/causeway/gateway/egress/forward"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
@@ -14,30 +15,26 @@ import (
 	"github.com/causeway-mesh/causeway/gateway/upstream"
 )
 
-func (r *request) protocol() telemetry.Protocol {
+func (r *request) protocol() callstats.Protocol {
 	if r.req.GRPC() {
-		return telemetry.ProtocolGRPC
+		return callstats.GRPC
 	}
-	return telemetry.ProtocolHTTP
+	return callstats.HTTP
 }
 
 // responded counts the head of a cluster's response; status 0 is that none has come.
 func (r *request) responded(c federation.ClusterName, status int) {
 	r.target, r.waited = c, time.Since(r.began)
 	if promised := r.search.Route.Promise; promised > 0 {
-		r.b.s.recorder.Calls().Responded(r.b.port, r.waited, promised)
+		r.b.calls.Responded(r.waited, promised)
 	}
 	r.b.requests.Responded(r.search.Table, c, r.spoken, status)
 }
 
 // count enters the request among the port's calls, once.
 func (r *request) count(failed bool) {
-	switch calls := r.b.s.recorder.Calls(); {
-	case r.counted.Swap(true):
-	case failed:
-		calls.Failed(r.b.port)
-	default:
-		calls.Served(r.b.port)
+	if !r.counted.Swap(true) {
+		r.b.calls.Count(failed)
 	}
 }
 
@@ -52,7 +49,7 @@ func (r *request) abandon(c federation.ClusterName) {
 		if waited-deps.Room.Lag() < degraded.Impatient { // drains and rollouts must not hold our own lateness against the cluster
 			at = ""
 		}
-		r.b.requests.Left(deps.Table(), telemetry.Request{Cluster: at, Protocol: r.spoken, Waited: waited, Client: r.b.s.client.Addr()})
+		r.b.requests.Left(deps.Table(), callstats.Result{Cluster: at, Protocol: r.spoken, Waited: waited, Client: r.b.s.client.Addr()})
 	}
 	if r.search.Connector.Target(r.b.port, c).Ill() {
 		r.abandoned.Store(true)
@@ -63,8 +60,8 @@ func (r *request) abandon(c federation.ClusterName) {
 // observe counts the request at its end.
 func (r *request) observe() {
 	sent := r.req.Summary()
-	ended := telemetry.Request{Cluster: r.target, Protocol: r.protocol(), Status: sent.Status, GRPCStatus: sent.GRPCStatus,
-		Result: telemetry.Failure, Duration: r.search.Queued + time.Since(r.began), TraceID: r.search.Trace.TraceID()}
+	ended := callstats.Result{Cluster: r.target, Protocol: r.protocol(), Status: sent.Status, GRPCStatus: sent.GRPCStatus,
+		End: callstats.Failure, Duration: r.search.Queued + time.Since(r.began), TraceID: r.search.Trace.TraceID()}
 	if !r.mirrored { // its caller does not depend on a mirror
 		ended.Client = r.b.s.client.Addr()
 	}
@@ -75,9 +72,9 @@ func (r *request) observe() {
 	switch {
 	case r.abandoned.Load():
 	case sent.Complete:
-		ended.Result = telemetry.Success
+		ended.End = callstats.Success
 	case sent.ClientGone:
-		ended.Result = telemetry.Canceled
+		ended.End = callstats.Canceled
 	}
 	r.b.requests.Observe(r.search.Table, ended)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/callstats"
 	"github.com/causeway-mesh/causeway/federation/dataplane/httprule"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/gateway/egress/forward"
@@ -30,7 +31,7 @@ type request struct {
 	search upstream.Search
 	rec    telemetry.Access
 	call   forward.Call
-	spoken telemetry.Protocol // kept, because other goroutines must not read the head
+	spoken callstats.Protocol // kept, because other goroutines must not read the head
 
 	rule     *httprule.Rule // nil on a port without rules
 	mirrors  *mirrors       // that have yet to be sent; nil is none
@@ -220,7 +221,7 @@ func (r *request) fail(err error) {
 }
 
 // noCPU is the response to a request that has waited too long for its start.
-var noCPU = &httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", Detail: upstream.ErrNoCPU.Error() + "; " + unseen}
+var noCPU = (&httpproxy.Error{Status: http.StatusServiceUnavailable, Type: "connection_limit_reached", Detail: upstream.ErrNoCPU.Error() + "; " + unseen}).Prepare()
 
 // shed answers a request that there is no CPU time for. It is not among the port's calls, by which rollouts judge a cluster.
 func (r *request) shed() {

@@ -95,7 +95,7 @@ func (s *session) route(r *request, rules []httprule.Rule) {
 		if statusOf(r.req) == http.StatusInternalServerError {
 			r.count(true)
 			if _, imported := t.Routes[d.port()]; imported && d.port() != s.home.port { // a change of its policy may be the cause
-				s.recorder.Calls().Failed(d.port())
+				s.recorder.Calls().Port(d.port()).Count(true)
 			}
 		}
 		r.answered()

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/gateway/egress/forward"
-	"github.com/causeway-mesh/causeway/gateway/process/stopwatch"
 	"github.com/causeway-mesh/causeway/gateway/proxy/httpproxy"
 	"github.com/causeway-mesh/causeway/gateway/tunnel"
 	"github.com/causeway-mesh/causeway/gateway/upstream"
@@ -50,7 +49,7 @@ func (r *request) send(ctx context.Context, cand balance.Candidate) (*try, error
 // at a plain Service either. A connection's first write waits for the acceptance, and so survives the loss of
 // a region that has not been noticed yet. Without another target, that is not worth a slow link's round trip.
 func (r *request) sendAlone(ctx context.Context, cand balance.Candidate) (*try, error) {
-	s, search, limits, began := r.b.s, &r.search, r.limits(cand), stopwatch.Start()
+	s, search, limits := r.b.s, &r.search, r.limits(cand)
 	search.Ahead = r.attempt.Repeatable || s.kept.Load() || search.SoleAndSlow(cand)
 	search.Request = tunnel.HTTPRequest{Version: 1, Repeatable: r.attempt.Repeatable && !r.attempt.Stale, Fresh: r.attempt.Stale,
 		Timeout: limits.Timeout(), Avoid: r.attempt.Avoid}
@@ -77,7 +76,7 @@ func (r *request) sendAlone(ctx context.Context, cand balance.Candidate) (*try, 
 	if t.Stream != nil && (!r.call.MayEverRetry() || r.req.IsWrite()) {
 		t.Stream.Stay() // if it has just been moved, its response says so
 	}
-	s.connected(r.b.port, time.Since(began))
+	s.connected(r.b, time.Since(r.began)-r.sentAfter)
 	s.sentTo(r.b.port, cand)
 	return t, nil
 }

@@ -119,8 +119,8 @@ func (s *session) sentTo(port federation.ServicePort, cand balance.Candidate) {
 }
 
 // connected notes that an endpoint has accepted a request or a link, and how long that took.
-func (s *session) connected(port federation.ServicePort, took time.Duration) {
-	s.recorder.Calls().Waited(port, took)
+func (s *session) connected(b *backend, took time.Duration) {
+	b.calls.Waited(took)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last.connect = took
