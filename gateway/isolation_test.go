@@ -93,7 +93,7 @@ func (c markedCall) send(ctx context.Context, client *http.Client, address strin
 
 func TestConcurrentAndCanceledCallsGetNothingOfEachOther(t *testing.T) {
 	t.Parallel()
-	const callers, callsEach = 8, 20
+	const callers, answersEach, maxCalls = 8, 20, 2000
 	eachPlacementAndVersion(t, func(t *testing.T, at placement, v httpVersion) {
 		var wrong atomic.Pointer[error]
 		s := at.imports(t, httpExport{pods: []string{markingPod(t, &wrong)}})
@@ -101,17 +101,15 @@ func TestConcurrentAndCanceledCallsGetNothingOfEachOther(t *testing.T) {
 		transport.Protocols.SetHTTP1(v == http1)
 		transport.Protocols.SetUnencryptedHTTP2(v == h2c)
 		defer transport.CloseIdleConnections()
-		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-		defer cancel()
 
 		var all sync.WaitGroup
 		for caller := range callers {
 			all.Go(func() {
-				for n, answered := 0, 0; answered < callsEach; n++ {
+				for n, answered := 0, 0; answered < answersEach; n++ {
 					c := markedCall{id: fmt.Sprintf("%d-%d", caller, n), size: 2 + rand.N(1<<rand.N(18))}
-					whole, err := c.send(ctx, &http.Client{Transport: transport}, s.address)
-					if err != nil || ctx.Err() != nil {
-						t.Errorf("after %d whole answers: %v, %v", answered, err, ctx.Err())
+					whole, err := c.send(t.Context(), &http.Client{Transport: transport}, s.address)
+					if err != nil || n == maxCalls {
+						t.Errorf("after %d calls with %d whole answers: %v", n, answered, err)
 						return
 					}
 					if whole {
