@@ -30,7 +30,7 @@ func parseHead(t *testing.T, text string) (h *Head) {
 	case strings.HasPrefix(text, ":status"):
 		h, err = responseHead(fields)
 	case strings.HasPrefix(text, ":"):
-		h, _, err = requestHead(fields)
+		h, err = requestHead(fields)
 	case strings.HasPrefix(text, "HTTP/"):
 		v1, err = http1.ParseResponse(raw, "GET")
 	default:
@@ -245,7 +245,7 @@ func checkEdited(t *testing.T, before, after *http1.Head, err error, name, value
 
 func checkFields(t *testing.T, h *Head, name, value string) {
 	t.Helper()
-	again, _, err := requestHead(h.fields)
+	again, err := requestHead(h.fields)
 	if err != nil || again.Target != h.Target || again.Get(strings.ToLower(name)) != value {
 		t.Errorf("%v: %v", h.fields, err)
 	}

@@ -2,12 +2,10 @@ package httpproxy
 
 import "github.com/causeway-mesh/causeway/gateway/proxy/httpproxy/h2"
 
-func parseHTTP1(raw, method string) (*Head, error) { return new(headSlot).parseHTTP1(raw, method) }
-
-func requestHead(fields h2.Fields) (*Head, int64, error) {
+func requestHead(fields h2.Fields) (*Head, error) {
 	h := new(Head)
-	length, err := h.setRequest(fields)
-	return h, length, err
+	_, err := h.setRequest(fields)
+	return h, err
 }
 
 func responseHead(fields h2.Fields) (*Head, error) {

@@ -26,7 +26,7 @@ func (x *transcript) Write(p Part) error {
 
 func TestNoCallerOfAClientPassesWithoutAPolicy(t *testing.T) {
 	v1 := func(fields string) *Head {
-		head, err := parseHTTP1("POST / HTTP/1.1\r\nHost: kept\r\n"+fields+"\r\n", "")
+		head, err := new(headSlot).parseHTTP1("POST / HTTP/1.1\r\nHost: kept\r\n"+fields+"\r\n", "")
 		if err != nil {
 			t.Fatal(err)
 		}
