@@ -48,7 +48,7 @@ bench-brownout: assets build proxies ## bad calls while a region answers badly, 
 
 # Ours, haproxy's and nginx's, each an egress and an ingress, take turns; processor time and memory are compared. ROUNDS= (7), BURST= (1000),
 # RUN= selects (NewConnections, Bulk, Keepalive, Handshakes, Idle, FirstByte, Burst, IdleLink, Flood, Payload, Loss, LongLink, Waiting, Sizing, UDP, Message, InFlight, HTTP;
-# HTTP/http1, HTTP/newconn, HTTP/http2, HTTP/routes and HTTP/latency are its parts),
+# HTTP/http1, HTTP/newconn, HTTP/http2, HTTP/headers1, HTTP/headers2, HTTP/grpc, HTTP/routes and HTTP/latency are its parts),
 # PROFILE= is a directory for profiles, FLAGS= goes to the test (-loss-for 20s).
 # HTTP, Loss, Payload and Previous compare with the previous version's gateways, if RUN= names them; Previous runs only then.
 # So does Overload, which needs root for its cgroups, and two hours for three rounds. RUN='Overload/^http$$$$' is one of its rows.
@@ -69,7 +69,7 @@ measured-gateway: prerequisites
 .PHONY: pgo
 pgo: ## renew the profile with which the released gateway is built
 	@rm -rf out/pgo
-	@$(MAKE) --no-print-directory bench-gateway RUN='(HTTP|NewConnections|Bulk)$$$$' BESIDE_PREVIOUS= ROUNDS=1 PROFILE=out/pgo FLAGS='-http-requests 60000'
+	@$(MAKE) --no-print-directory bench-gateway RUN='(HTTP|NewConnections|Bulk)$$$$' BESIDE_PREVIOUS= ROUNDS=1 PROFILE=out/pgo FLAGS='-profile-samples 1000'
 	go tool pprof -proto out/pgo/*.cpu >cmd/causeway-gateway/release.pgo
 
 .PHONY: bench-routing
