@@ -42,8 +42,13 @@ type chunks struct{ first, last *chunk }
 
 func (q *chunks) empty() bool { return q.first == nil }
 
-// append copies a frame's data. It joins small frames, so that each does not cost a chunk.
+// append copies a frame's data. It fills each chunk before it begins the next, so that a queue takes little more memory than its data.
 func (q *chunks) append(data []byte) {
+	if last := q.last; last != nil && len(last.data) < maxFrame && len(last.data)+len(data) > maxFrame {
+		fits := maxFrame - len(last.data)
+		q.append(data[:fits])
+		data = data[fits:]
+	}
 	switch last := q.last; {
 	case len(data) == 0:
 		return
