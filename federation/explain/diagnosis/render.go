@@ -54,12 +54,24 @@ func withoutFigures(a *Analysis, namesState bool) (facts []Fact) {
 		}
 	}
 	switch {
+	case mostlyRejected(a.Facts):
+		return append(facts, allRejected)
 	case a.Evidence == explain.EvidenceOnlyBytes && !namesState:
 		return []Fact{opaquePool{}}
 	case a.Evidence == "" && namesState:
 		return facts
 	}
 	return append(facts, ordinaryCalls{})
+}
+
+// allRejected takes the place of rejectedCalls where figures are left out.
+const allRejected Remark = "Almost all of this cluster's calls get a client error, such as 401 or 404. Causeway cannot tell whether that is intended."
+
+// mostlyRejected says whether nine calls in ten get a client error. Without a baseline that is no cause, but it is not health either.
+func mostlyRejected(facts []Fact) bool {
+	r, rejected := findFact[rejectedCalls](facts)
+	remark, _ := findFact[Remark](facts)
+	return rejected && 10*r.some >= 9*r.all || remark == allRejected
 }
 
 // headline says that a port is healthy, where the evidence shows that. It is empty otherwise.
@@ -70,7 +82,7 @@ func headline(d *explain.Diagnosis, facts []Fact) string {
 	_, doubted := findFact[troubledDependency](facts)
 	_, unreported := findFact[noHealthReports](facts)
 	switch {
-	case d.Cause != explain.CauseNone, d.NamesState(), doubted, unreported, open.pool.LongestWait >= suspiciousWait:
+	case d.Cause != explain.CauseNone, d.NamesState(), doubted, unreported, mostlyRejected(facts), open.pool.LongestWait >= suspiciousWait:
 		return ""
 	case opaque, long, d.Evidence == explain.EvidenceOnlyBytes:
 		return "Healthy, as far as gateways can tell."

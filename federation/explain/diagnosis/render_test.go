@@ -150,12 +150,17 @@ func TestOnlyAPortWithoutDoubtIsCalledHealthy(t *testing.T) {
 		"a busy pool":           {Analysis{Evidence: explain.EvidenceOnlyBytes, Facts: []Fact{openConnections{pool: table.Pool{Open: 1, Busy: 1}}}}, "Healthy, as far as gateways can tell. "},
 		"a pool that waits":     {Analysis{Evidence: explain.EvidenceOnlyBytes, Facts: []Fact{openConnections{pool: table.Pool{Waiting: 1, LongestWait: suspiciousWait}}}}, ""},
 		"a state":               {Analysis{Detail: explain.DetailMovePending, Facts: []Fact{namedState{state: advisedMove{}}, calls}}, ""},
+		"some 404s":             {Analysis{Facts: []Fact{calls, rejectedCalls{fraction: fraction{20, 50}, status: 404}}}, "Healthy. "},
+		"nothing but 401s":      {Analysis{Facts: []Fact{calls, rejectedCalls{fraction: fraction{50, 50}, status: 401}}}, ""},
 		"a troubled dependency": {Analysis{Facts: []Fact{calls, troubledDependency{}}}, ""},
 	} {
 		c.analysis.Cause = explain.CauseNone
 		rest := sentences(c.analysis.Facts)
 		if d := Render(&c.analysis, Operator); d.Finding != c.want+rest || (d.Observed == rest) != (c.want != "") {
 			t.Errorf("%s: %+v", name, d)
+		}
+		if d := Render(&c.analysis, Owner); mostlyRejected(c.analysis.Facts) && d.Finding != string(allRejected) {
+			t.Errorf("%s: the owner reads %q", name, d.Finding)
 		}
 	}
 	idle := Analysis{Cause: explain.CauseNone, Evidence: explain.EvidenceNoCalls, Facts: []Fact{noCalls{caller: caller}}}
