@@ -246,7 +246,7 @@ func trouble(g explain.Gateway) string {
 		out = append(out, "zone "+g.Zone+" is out of use")
 	}
 	if g.Isolated {
-		out = append(out, "reaches no other cluster, and gets no new clients")
+		out = append(out, "this gateway reaches no other cluster, so new connections go to this cluster's other gateways")
 	} else if g.Starting {
 		out = append(out, "starting: gets clients once it reaches the same clusters as the other gateways")
 	}

@@ -81,7 +81,7 @@ func (s CPUShortage) String() string {
 	if len(s.Shed) > named {
 		ports = append(ports, "and others")
 	}
-	return text + "; in 10 s it has refused at least " + strings.Join(ports, ", ")
+	return text + "; for lack of CPU, in the last 10 s it has refused at least " + strings.Join(ports, ", ")
 }
 
 func (s ShedCalls) String() string {

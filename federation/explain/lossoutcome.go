@@ -45,6 +45,7 @@ const (
 	LossOverCapacity     LossOutcome = "OverCapacity"
 	LossSheds            LossOutcome = "ShedsLoad"
 	LossDrillFailed      LossOutcome = "DrillFailed"
+	LossCheckFails       LossOutcome = "CheckFails"
 	LossMissesObjectives LossOutcome = "MissesObjectives"
 	LossStandbyFails     LossOutcome = "StandbyFails"
 	LossDependency       LossOutcome = "LosesDependency"
@@ -70,6 +71,7 @@ var lossOutcomes = []lossWords{
 	{LossOverCapacity, ToneWarn, "Over capacity", "is over capacity", "are over capacity"},
 	{LossSheds, ToneWarn, "Sheds load", "sheds load", "shed load"},
 	{LossDrillFailed, ToneWarn, "Drill failed", "relies on a failover that failed its last drill", "rely on failovers that failed their last drills"},
+	{LossCheckFails, ToneWarn, "Standby fails its health check", "moves to a cluster that fails its health check", "move to clusters that fail their health checks"},
 	{LossMissesObjectives, ToneBad, "Misses objectives", "misses its objectives", "miss their objectives"},
 	{LossStandbyFails, ToneBad, "Standby fails", "moves to a standby that is known to fail", "move to standbys that are known to fail"},
 	{LossDependency, ToneBad, "Loses a dependency", "loses a dependency", "lose a dependency"},
@@ -194,6 +196,8 @@ func (i *Impact) outcome(losesDependency bool) LossOutcome {
 		return LossStandbyFails
 	case len(i.Broken) > 0:
 		return LossMissesObjectives
+	case len(i.gaining(i.FailingCheck)) > 0:
+		return LossCheckFails
 	case i.Proof != nil && !i.Proof.Passed:
 		return LossDrillFailed
 	case slices.ContainsFunc(i.Callers, func(c ImpactCaller) bool { return c.Shed > 0 }):
@@ -220,7 +224,7 @@ func (i *Impact) sentences(root string) (why, next string) {
 	case LossUnserved:
 		return i.whyUnserved()
 	case LossNeedsPromotion:
-		return fmt.Sprintf("Only the active cluster may serve, so calls fail until %s is promoted.", i.Promotable[0]),
+		return fmt.Sprintf("Only the active cluster may serve, so after the loss calls would fail until %s is promoted.", i.Promotable[0]),
 			fmt.Sprintf("After the loss, run `causewayctl promote %s --to %s`.", i.Service, i.Promotable[0])
 	case LossDependency:
 		return fmt.Sprintf("It depends on %s, which would be unserved.", root), fmt.Sprintf("Give %s a working standby.", root)
@@ -229,6 +233,9 @@ func (i *Impact) sentences(root string) (why, next string) {
 		return d.Text + ".", fmt.Sprintf("Repair the service in %s, and run a drill.", d.Cluster)
 	case LossMissesObjectives:
 		return "An objective would be missed (" + i.Broken[0] + ").", ""
+	case LossCheckFails:
+		failing := i.gaining(i.FailingCheck)
+		return fmt.Sprintf("Calls would go to %s, where every pod fails the health check.", FewNames(failing)), fmt.Sprintf("Repair the service in %s.", failing[0])
 	case LossDrillFailed:
 		return fmt.Sprintf("The drill %s has failed.", i.Proof.Drill), fmt.Sprintf("Read `causewayctl drill report %s`.", i.Proof.Drill)
 	case LossSheds:
@@ -253,7 +260,7 @@ func (i *Impact) sentences(root string) (why, next string) {
 }
 
 func (i *Impact) whyUnserved() (why, next string) {
-	why = "No working cluster is left for the callers in " + FewNames(i.unservedCallers())
+	why = "After the loss, no working cluster would be left for the callers in " + FewNames(i.unservedCallers())
 	switch {
 	case len(i.FailingCheck) > 0:
 		return fmt.Sprintf("%s: the health check fails in %s.", why, FewNames(i.FailingCheck)), fmt.Sprintf("Repair the service in %s.", i.FailingCheck[0])
@@ -283,6 +290,8 @@ func (i *Impact) StandbyText() string {
 		switch c := federation.ClusterName(name); {
 		case slices.ContainsFunc(i.FailedDestinations, func(d Destination) bool { return d.Cluster == name }):
 			name += " (fails)"
+		case slices.Contains(i.FailingCheck, c):
+			name += " (fails its health check)"
 		case slices.Contains(i.Drained, c):
 			name += " (drained)"
 		case slices.Contains(i.Held, c):
