@@ -68,7 +68,7 @@ func playHistory(out io.Writer, seed uint64) {
 		}
 		for _, t := range s.gateways[0].targets {
 			d, _ := t.Evidence(s.ticked + time.Second)
-			_, _ = fmt.Fprint(out, d, t.State(), t.Holds())
+			_, _ = fmt.Fprintf(out, "%#v %v %v", d, t.State(), t.Holds()) // the data of the evidence, not its wording
 		}
 	})
 }
