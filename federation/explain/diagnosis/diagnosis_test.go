@@ -135,6 +135,22 @@ func TestLongPollsThatBeginLaterAreNoHang(t *testing.T) {
 	wantSentence(t, w.last(20*time.Second), explain.CauseUndecided, "may be long polls")
 }
 
+func TestAHangThatEndsIsNeverCalledSlow(t *testing.T) {
+	for seed := range uint64(100) {
+		w := newWorld(seed)
+		w.rate, w.sigma, w.pod, w.rtt = 4, 1, time.Millisecond, time.Millisecond
+		w.play(time.Minute)
+		w.faults = faults{hang: 0.7, own: 100 * time.Millisecond}
+		seen := w.play(time.Minute)
+		w.faults = faults{}
+		for _, d := range append(seen, w.play(30*time.Second)...) {
+			if d.Cause == explain.CausePodsSlow {
+				t.Fatalf("seed %d: %s", seed, d)
+			}
+		}
+	}
+}
+
 func TestAChangeBecomesUsual(t *testing.T) {
 	w := newWorld(1)
 	w.play(time.Minute)

@@ -83,6 +83,11 @@ type (
 		now, usual    stat.Ratio
 		neverAnswered bool
 	}
+	// fewUnanswered are unanswered attempts that are too few to prove a hang.
+	fewUnanswered struct {
+		cluster federation.ClusterName
+		now     stat.Ratio
+	}
 	// callersLeft gave up before an answer.
 	callersLeft struct{ fraction }
 	// starvedGateways wait for CPU time for a share of the time, and callers give up meanwhile.

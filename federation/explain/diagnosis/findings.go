@@ -233,6 +233,10 @@ func (e *examination) findSlowness(cluster federation.ClusterName, stats *table.
 		if r = b.minute.current(&pod); r.added > 0 && podKnown(s) && !e.lagging(cluster) {
 			slow(explain.CausePodsSlow, cluster, r, partOf(&s.Pod, &b.pod))
 		}
+	case 2*(float64(s.Unanswered)-b.silence().Share()*pod.total()) >= r.share*pod.total():
+		// Most of the slow tries got no answer at all, and they are too few to prove a hang.
+		few := fewUnanswered{cluster, stat.Ratio{Bad: float64(s.Unanswered), All: pod.total()}}
+		e.add(finding{cause: explain.CauseUndecided, cluster: cluster, impact: unsure, facts: []Fact{few}})
 	case podKnown(s):
 		slow(explain.CausePodsSlow, cluster, r, partOf(&s.Pod, &b.pod))
 	case e.lagging(cluster):

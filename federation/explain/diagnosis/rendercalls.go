@@ -196,6 +196,10 @@ func (f possibleLongPolls) sentence() string {
 		f.cluster, f.now.Bad, f.now.All, federation.WholePercent(f.usual.Share()))
 }
 
+func (f fewUnanswered) sentence() string {
+	return fmt.Sprintf("Cause unknown: at %s, %.0f of %.0f attempts got no answer in the last 10 s. That is too few to tell whether its pods hang.", f.cluster, f.now.Bad, f.now.All)
+}
+
 func (f callersLeft) sentence() string { return f.text() + " callers left before an answer." }
 
 func (f starvedGateways) sentence() string {
