@@ -8,6 +8,8 @@ read -ra packages <<<"$1"; shift
 hack=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 export TEST_TIMES=${TEST_TIMES:-$hack/../out/test-times}
 mkdir -p "$(dirname "$TEST_TIMES")"
+# Property tests draw the same cases in every run. `make stress` and RAPID_SEED=0 draw new ones.
+export RAPID_SEED=${RAPID_SEED:-1}
 flags=(-exec "'$hack/timed.sh'")
 # Linking the tests takes a third less CPU time if the linker rarely collects garbage. It gives way to the tests that run meanwhile.
 [[ ${GOFLAGS:-} == *-toolexec* ]] || flags+=(-toolexec 'nice env GOGC=1000 GOMEMLIMIT=2GiB')
