@@ -1,8 +1,8 @@
 package mesh_test
 
 import (
-	"cmp"
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"

@@ -400,7 +400,7 @@ func (r *Request) Copy(body []byte) *Request {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	c := &probeClient{Part{Data: body, Trailer: r.kept.Trailer, End: true}}
-	first, _ := c.read() // it never fails
+	first, _ := c.read()                          // it never fails
 	first.Head = new(*cmp.Or(r.filtered, r.Head)) // a pointer into the client would keep the whole request in memory
 	return newRequest(c, first, int64(len(body)))
 }
