@@ -151,7 +151,7 @@ func (c *callChain) moves(t *testing.T) {
 
 	c.back.setReady(t, "us-east", false)
 	d := c.awaitRoot(t, c.back, explain.CausePodsFail)
-	story.Contains(t, d.String(), "Slow because `middle` calls `back` in us-west", "`back` has no ready pod in us-east", "`front` → `middle` → `back`", "`spec.near`", "calls that pass no gateway")
+	story.Contains(t, d.String(), "Slow because `middle` calls `back` in us-west", "`back` has no ready pod in us-east", "`front` → `middle` → `back`", "`spec.near`", "None of their own calls has passed a gateway")
 	c.in("us-east").AwaitText(t, "check", "It affects "+c.middle.id+", "+c.front.id)
 	c.showsMap(t)
 

@@ -40,7 +40,8 @@ func (s *scene) promotesApplication(t *testing.T) {
 	awaitAllIn("us-east")
 	front.kubectl(t, "eu-west", "-n", front.namespace, "wait", "routingpolicy", front.name, "--for=condition=RulesApply", "--timeout=30s")
 
-	middle.west.set(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
+	middle.west.set(answering(http.StatusInternalServerError))
+	middle.writeCheck(t)
 	db.author().Exits(t, 1, "promote "+db.id+" --to us-west", "nothing was promoted", middle.id+":80 fails in us-west")
 	middle.passOn(t, db)
 	db.author().Run(t, "promote "+db.id+" --to us-west")
@@ -50,12 +51,16 @@ func (s *scene) promotesApplication(t *testing.T) {
 	front.awaitRouted(t, "us-east", "AsPlanned", "us-east is not near "+middle.id)
 }
 
-// passOn makes each pod call next through its own cluster's gateways, and put its cluster before the answer.
+// passOn makes each pod call next through its own cluster's gateways, and put its cluster before the answer. A pod answers its check itself.
 func (w *webService) passOn(t *testing.T, next *webService) {
 	for cluster, pod := range map[string]*webPod{"us-east": &w.east, "us-west": &w.west} {
 		client := next.caller(t, cluster)
 		client.Source = pod.address
 		pod.set(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/ready" {
+				inStock(w, r)
+				return
+			}
 			answer, err := client.Request(r.Context())
 			if err != nil {
 				w.WriteHeader(http.StatusBadGateway)
