@@ -62,12 +62,12 @@ func Rulings(p *federation.Policy, policies []*federation.Policy, exports map[fe
 	return func(yield func(federation.ServiceName, Ruling) bool) {
 		all := append(slices.DeleteFunc(slices.Clone(policies), func(o *federation.Policy) bool { return o.ID == p.ID }), p)
 		slices.SortStableFunc(all, func(a, b *federation.Policy) int { return cmp.Compare(a.Order, b.Order) })
-		book, services := (*rulebook)(nil).of(all), p.Targets
+		registry, services := (*rulebook)(nil).of(all), p.Targets
 		if p.Scope != federation.ScopeName {
 			services = slices.SortedFunc(slices.Values(reachedBy(p, exports)), federation.ServiceName.Compare)
 		}
 		for _, service := range services {
-			if !yield(service, book.rule(service, exports[service])) {
+			if !yield(service, registry.rule(service, exports[service])) {
 				return
 			}
 		}
