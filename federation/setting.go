@@ -1,10 +1,12 @@
 package federation
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -132,6 +134,11 @@ func (r *Rules) Take(s Setting, from *Rules) { s.fields().copy(r, from) }
 func (r *Rules) Only(s Setting) (out Rules) {
 	out.Take(s, r)
 	return out
+}
+
+// Describe gives the value of one setting in words.
+func (r *Rules) Describe(s Setting) string {
+	return cmp.Or(strings.Join(r.Only(s).Words(), "; "), "the default")
 }
 
 // Override replaces each setting that narrower sets.

@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -22,7 +21,7 @@ type Setting struct {
 func settingsOf(ruling routing.Ruling) (out []Setting) {
 	for s := range federation.Settings() {
 		if p := ruling.From(s); p != nil {
-			out = append(out, Setting{string(s), cmp.Or(strings.Join(p.Only(s).Words(), "; "), "the default"), p.ID.String()})
+			out = append(out, Setting{string(s), p.Describe(s), p.ID.String()})
 		}
 	}
 	for _, r := range ruling.Residencies {

@@ -144,7 +144,7 @@ func (n *inheritance) add(service federation.ServiceName, decider *federation.Po
 			continue
 		}
 		from := cmp.Or(ruling.From(s), decider)
-		gains = append(gains, fmt.Sprintf("%s (%s) from %s", s, cmp.Or(strings.Join(after.Only(s).Words(), "; "), "the default"), from.ID))
+		gains = append(gains, fmt.Sprintf("%s (%s) from %s", s, after.Describe(s), from.ID))
 		switch {
 		case slices.Index(ruling.Policies, from) < slices.Index(ruling.Policies, decider):
 			n.edits = append(n.edits, fmt.Sprintf("remove %s from %s", s, from.ID))
