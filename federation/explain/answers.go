@@ -70,10 +70,10 @@ func (a Answers) String() string {
 		parts = append(parts, a.ended())
 	}
 	if a.Left > 0 {
-		parts = append(parts, count(int(a.Left), "caller", "callers")+" left before an answer")
+		parts = append(parts, Plural(int(a.Left), "caller", "callers")+" left before an answer")
 	}
 	if retried := int(a.FailedTries) - int(a.Failed); retried > 0 {
-		parts = append(parts, count(retried, "failed attempt was", "failed attempts were")+" retried")
+		parts = append(parts, Plural(retried, "failed attempt was", "failed attempts were")+" retried")
 	}
 	return strings.Join(parts, "; ")
 }

@@ -144,13 +144,10 @@ func (s *Simulation) Conclude(lost string, members map[federation.ClusterName]fe
 }
 
 func (w lossWords) clause(services int) string {
-	switch {
-	case w.outcome == LossUnaffected:
+	if w.outcome == LossUnaffected {
 		return "no traffic moves"
-	case services == 1:
-		return "1 service " + w.one
 	}
-	return fmt.Sprintf("%d services %s", services, w.many)
+	return Plural(services, "service "+w.one, "services "+w.many)
 }
 
 // gains is the part of the port's calls that each cluster would take over, if all callers send the same amount.
@@ -303,17 +300,4 @@ func (i *Impact) StandbyText() string {
 		out = append(out, string(c)+" (after a promotion)")
 	}
 	return strings.Join(out, ", ")
-}
-
-// FewNames is such as "a and b" or "a, b and 2 more".
-func FewNames[S ~string](all []S) string {
-	const most = 3
-	names := each(all, func(s S) string { return string(s) })
-	if len(names) > most {
-		names = append(names[:most-1], fmt.Sprintf("%d more", len(all)-most+1))
-	}
-	if len(names) < 2 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -331,16 +330,16 @@ func (p Plan) Summary() string {
 	if len(services) == 0 {
 		parts = append(parts, "no service changes")
 	} else {
-		parts = append(parts, count(len(services), "service changes", "services change")+" in "+count(len(clusters), "cluster", "clusters"))
+		parts = append(parts, Plural(len(services), "service changes", "services change")+" in "+Plural(len(clusters), "cluster", "clusters"))
 	}
 	for _, region := range slices.Sorted(maps.Keys(leaves)) {
-		parts = append(parts, count(len(leaves[region]), "service evacuates ", "services evacuate ")+region)
+		parts = append(parts, Plural(len(leaves[region]), "service evacuates ", "services evacuate ")+region)
 	}
 	if n := len(p.Dormant); n > 0 {
-		parts = append(parts, count(n, "service that nobody exports gets other rules", "services that nobody exports get other rules"))
+		parts = append(parts, Plural(n, "service that nobody exports gets other rules", "services that nobody exports get other rules"))
 	}
 	if n := len(p.Homeless); n > 0 {
-		parts = append(parts, count(n, "service is left with NO ELIGIBLE ENDPOINTS", "services are left with NO ELIGIBLE ENDPOINTS"))
+		parts = append(parts, Plural(n, "service is left with NO ELIGIBLE ENDPOINTS", "services are left with NO ELIGIBLE ENDPOINTS"))
 	}
 	refused := 0
 	for _, o := range p.Policies {
@@ -349,14 +348,7 @@ func (p Plan) Summary() string {
 		}
 	}
 	if refused > 0 {
-		parts = append(parts, count(refused, "policy would be refused", "policies would be refused"))
+		parts = append(parts, Plural(refused, "policy would be refused", "policies would be refused"))
 	}
 	return "Plan: " + strings.Join(append(parts, "nothing is written"), "; ")
-}
-
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return strconv.Itoa(n) + " " + many
 }

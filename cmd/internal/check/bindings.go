@@ -2,7 +2,6 @@ package check
 
 import (
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -12,6 +11,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 // Binding is a Service with the annotation api.AnnotationImport, or one that may need it: it has the name of an
@@ -55,7 +55,7 @@ func (b Binding) judge() Result {
 	case metav1.HasAnnotation(s.ObjectMeta, boundservice.AnnotationBypass):
 		return b.judgeBypassed()
 	case reason != "":
-		return binding.fail("%s: %s", name, cause).fix("%s%s.", strings.ToUpper(remedy[:1]), remedy[1:])
+		return binding.fail("%s: %s", name, cause).fix("%s.", explain.Capitalized(remedy))
 	case selects && fenced:
 		return b.remedy(binding.fail("%s has a selector, so its callers reach this cluster's pods past the fence of %s, %s", name, b.Import.Name, pastTheFence))
 	case bypass != "" && fenced:

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 func checkDNS(j judge) []Result {
@@ -36,7 +36,7 @@ func checkDNS(j judge) []Result {
 			out = append(out, dns.warn("%s: %s", f.Name, f.Message).fix("Forward %s by hand, and resolve a name from a pod to test it: docs/reference/dns.md", clusterdns.Zone))
 		default:
 			remedy := cmp.Or(f.Remedy, "see docs/reference/dns.md")
-			out = append(out, dns.fail("%s: %s", f.Name, cmp.Or(f.Problem, f.Message)).fix("%s%s.", strings.ToUpper(remedy[:1]), remedy[1:]))
+			out = append(out, dns.fail("%s: %s", f.Name, cmp.Or(f.Problem, f.Message)).fix("%s.", explain.Capitalized(remedy)))
 		}
 	}
 	return append(out, checkDNSQuery(j, !slices.ContainsFunc(j.DNS.Value, func(f clusterdns.Finding) bool { return !f.OK }))...)

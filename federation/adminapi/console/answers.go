@@ -87,7 +87,7 @@ func (o *overview) health() answer {
 	if len(o.Regions) == 0 {
 		return answer{Tone: toneNone, Title: "No members known", Detail: "They are read from the policy store", Href: href()}
 	}
-	return answer{Tone: toneGood, Title: plural(len(o.Regions), "region", "regions") + " healthy", Detail: "Every cluster is reachable", Href: href("regions")}
+	return answer{Tone: toneGood, Title: explain.Plural(len(o.Regions), "region", "regions") + " healthy", Detail: "Every cluster is reachable", Href: href("regions")}
 }
 
 // story is for how long the cluster has been in its state, and why. The evidence of a degraded one covers a time of its own.
@@ -119,10 +119,10 @@ func (o *overview) latency() answer {
 	case explain.PairStale:
 		a.Title, a.Detail = "is not reported", "Last report "+ageText(time.Duration(p.AgeMS)*time.Millisecond)+" ago"
 	default:
-		a.Title, a.Detail = "is "+lowerFirst(cmp.Or(pairLabels[p.State].Text, string(p.State))), fmt.Sprintf("%d of %s down", p.LinksDown, plural(p.Links, "link", "links"))
+		a.Title, a.Detail = "is "+lowerFirst(cmp.Or(pairLabels[p.State].Text, string(p.State))), fmt.Sprintf("%d of %s down", p.LinksDown, explain.Plural(p.Links, "link", "links"))
 	}
 	if a.Title = p.From + " → " + p.To + " " + a.Title; o.TroubledPairs > 1 {
-		a.Detail += "; " + plural(o.TroubledPairs-1, "more pair of regions needs", "more pairs of regions need") + " attention"
+		a.Detail += "; " + explain.Plural(o.TroubledPairs-1, "more pair of regions needs", "more pairs of regions need") + " attention"
 	}
 	return a
 }
@@ -139,7 +139,7 @@ func (o *overview) traffic(ports []port) answer {
 	}
 	in := func(state routeState) *port { return find(func(p *port) bool { return p.State == state }) }
 	counted := func(t tone, state routeState, one, many, detail string) answer {
-		return answer{Tone: t, Title: plural(states[state], "service "+one, "services "+many), Detail: detail, Href: filtered(state)}
+		return answer{Tone: t, Title: explain.Plural(states[state], "service "+one, "services "+many), Detail: detail, Href: filtered(state)}
 	}
 	named := func(p *port, title string) answer {
 		return answer{Tone: p.Tone, Title: title, Detail: p.Finding, Href: href(append([]string{"services"}, strings.Split(p.Service, "/")...)...)}
@@ -194,7 +194,7 @@ func (o *overview) moved(failing *port) answer {
 	for _, d := range s.MovedFrom {
 		from = append(from, fmt.Sprintf("%s (%s)", d.Region, d.Why))
 	}
-	a := answer{Tone: toneWarn, Title: plural(s.States[routeMoved], "service", "services") + " moved to " + to, Detail: "From " + explain.FewNames(from), Href: filtered(routeMoved)}
+	a := answer{Tone: toneWarn, Title: explain.Plural(s.States[routeMoved], "service", "services") + " moved to " + to, Detail: "From " + explain.FewNames(from), Href: filtered(routeMoved)}
 	if failing != nil {
 		a.Tone, a.Detail = toneBad, a.Detail+"; calls to "+failing.Service+" failed in the last 10 s"
 	}
@@ -225,7 +225,7 @@ func (o *overview) objectives() answer {
 			}
 		}
 		return answer{
-			Tone: objectiveLabels[worst.state].Tone, Title: plural(n[worst.state], worst.one, worst.many),
+			Tone: objectiveLabels[worst.state].Tone, Title: explain.Plural(n[worst.state], worst.one, worst.many),
 			Detail: cmp.Or(strings.Join(others, ", "), worst.alone), Href: filtered(worst.state),
 		}
 	}

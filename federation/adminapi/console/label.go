@@ -18,23 +18,10 @@ type label struct {
 	Text string `json:"text"`
 }
 
-// upperFirst and lowerFirst are for this package's own phrases, none of which begins with a name.
-func upperFirst(phrase string) string {
-	n := min(1, len(phrase))
-	return strings.ToUpper(phrase[:n]) + phrase[n:]
-}
-
+// lowerFirst is for this package's own phrases, none of which begins with a name.
 func lowerFirst(phrase string) string {
 	n := min(1, len(phrase))
 	return strings.ToLower(phrase[:n]) + phrase[n:]
-}
-
-// plural is such as "1 service is" or "2 services are".
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }
 
 // ageText is such as "25 s" or "3 min".
@@ -72,7 +59,7 @@ func diagnosisText(c explain.Cause) string { return cmp.Or(diagnosisTexts[c], st
 func (p *port) stateText() string {
 	switch {
 	case p.Cause != "" && (p.State == routeOK || p.State == routeReduced):
-		return upperFirst(diagnosisText(p.Cause))
+		return explain.Capitalized(diagnosisText(p.Cause))
 	case p.State == routeReturning, p.State == routeMoving:
 		return p.Ramp
 	}
@@ -122,7 +109,7 @@ func candidateLabel(c *explain.Candidate, port tone, fails bool) label {
 	case routing.ReasonAccessDenied, routing.ReasonForbidden, routing.ReasonNotActive, routing.ReasonTooFar, routing.ReasonUnlisted:
 		fault = toneInfo
 	}
-	return label{fault, upperFirst(causeText(c.Reason))}
+	return label{fault, explain.Capitalized(causeText(c.Reason))}
 }
 
 func (c *cluster) label() label {
@@ -132,7 +119,7 @@ func (c *cluster) label() label {
 	case c.Verdict == federation.ClusterDown:
 		return label{toneBad, "Down"}
 	case c.Down:
-		return label{toneBad, upperFirst(causeText(string(c.Verdict)))}
+		return label{toneBad, explain.Capitalized(causeText(string(c.Verdict)))}
 	case c.Drained:
 		return label{toneWarn, "Drained"}
 	case c.Failing:
@@ -142,7 +129,7 @@ func (c *cluster) label() label {
 	case c.Verdict == federation.Reachable:
 		return label{toneGood, "Healthy"}
 	case c.Verdict == federation.ControlPlaneDown, c.Verdict == federation.Draining:
-		return label{toneWarn, upperFirst(causeText(string(c.Verdict)))}
+		return label{toneWarn, explain.Capitalized(causeText(string(c.Verdict)))}
 	}
 	return label{toneNone, string(cmp.Or(c.Verdict, federation.Unknown))}
 }
@@ -177,7 +164,7 @@ func (r *region) label() label {
 	case down > 0:
 		return label{toneWarn, fmt.Sprintf("%d of %d down", down, len(r.Clusters))}
 	}
-	return label{worst.Tone, plural(alike, "cluster", "clusters") + ": " + lowerFirst(worst.Text)}
+	return label{worst.Tone, explain.Plural(alike, "cluster", "clusters") + ": " + lowerFirst(worst.Text)}
 }
 
 func drillLabel(phase federation.DrillPhase) label {

@@ -89,10 +89,10 @@ func whatIfOf(s *explain.Simulation) whatIf {
 	}
 	out.Caveats = []string{}
 	if unknown > 0 {
-		out.Caveats = append(out.Caveats, fmt.Sprintf("For %s, the standby's capacity is unknown.", plural(unknown, "service port", "service ports")))
+		out.Caveats = append(out.Caveats, fmt.Sprintf("For %s, the standby's capacity is unknown.", explain.Plural(unknown, "service port", "service ports")))
 	}
 	if untested > 0 {
-		out.Caveats = append(out.Caveats, fmt.Sprintf("For %s, no drill has confirmed that the failover works.", plural(untested, "service port", "service ports")))
+		out.Caveats = append(out.Caveats, fmt.Sprintf("For %s, no drill has confirmed that the failover works.", explain.Plural(untested, "service port", "service ports")))
 	}
 	return out
 }

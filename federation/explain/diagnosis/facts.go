@@ -276,6 +276,8 @@ type (
 	// ordinaryCalls stands for all facts of calls without a cause, in a text that is stored.
 	ordinaryCalls struct{}
 	opaquePool    struct{}
+	// allRejected takes the place of rejectedCalls in a text that is stored.
+	allRejected struct{}
 )
 
 // The states. A field named to is where calls go instead, and may be empty. Strings are clauses from other packages.

@@ -55,7 +55,7 @@ func withoutFigures(a *Analysis, namesState bool) (facts []Fact) {
 	}
 	switch {
 	case mostlyRejected(a.Facts):
-		return append(facts, allRejected)
+		return append(facts, allRejected{})
 	case a.Evidence == explain.EvidenceOnlyBytes && !namesState:
 		return []Fact{opaquePool{}}
 	case a.Evidence == "" && namesState:
@@ -64,14 +64,11 @@ func withoutFigures(a *Analysis, namesState bool) (facts []Fact) {
 	return append(facts, ordinaryCalls{})
 }
 
-// allRejected takes the place of rejectedCalls where figures are left out.
-const allRejected Remark = "Almost all of this cluster's calls get a client error, such as 401 or 404. Causeway cannot tell whether that is intended."
-
 // mostlyRejected says whether nine calls in ten get a client error. Without a baseline that is no cause, but it is not health either.
 func mostlyRejected(facts []Fact) bool {
 	r, rejected := findFact[rejectedCalls](facts)
-	remark, _ := findFact[Remark](facts)
-	return rejected && 10*r.some >= 9*r.all || remark == allRejected
+	_, all := findFact[allRejected](facts)
+	return all || rejected && 10*r.some >= 9*r.all
 }
 
 // headline says that a port is healthy, where the evidence shows that. It is empty otherwise.
@@ -106,8 +103,6 @@ func perMille(n uint16) string { return federation.WholePercent(float64(n) / 100
 
 // someOf lists the first names, and counts the others. It overwrites names.
 func someOf(names []string) string { return federation.Abridge(slices.Compact(names), ", ", maxNamed) }
-
-func capitalized(clause string) string { return strings.ToUpper(clause[:1]) + clause[1:] }
 
 // quoted names a service for a reader who has asked about one in a namespace.
 func quoted(service federation.ServiceName, namespace string) string {

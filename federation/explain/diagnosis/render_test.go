@@ -63,7 +63,7 @@ func sampleFacts() []Fact {
 		blamedCalls{namespace: "shop", caller: front, callee: route, felt: explain.CausePodsFail, to: east, got: pairFigures{evidence: byFailures, now: table.PairStats{Count: 50, Failed: 21}}},
 		blamedCalls{namespace: "shop", caller: front, callee: route, leftBy: east, to: west, perRequest: 10, away: absence{east, routing.ReasonNoReadyEndpoints}},
 		callPath{"shop", []federation.ServiceName{front, route}, true}, dependency, dependencyTime{"shop", route, 70 * ms, 3 * ms}, troubledDependency{dependency, east},
-		callerSymptoms{front, east, false, symptoms{tries: 50, failed: 21}, 0.4}, noReadyPod{}, failedShare{0.4}, ordinaryCalls{}, opaquePool{},
+		callerSymptoms{front, east, false, symptoms{tries: 50, failed: 21}, 0.4}, noReadyPod{}, failedShare{0.4}, ordinaryCalls{}, opaquePool{}, allRejected{},
 	}
 	for _, state := range []stateFact{
 		noEligibleCluster{obstacles: []obstacle{drained, cut}}, impairedCluster{drained, west}, impairedCluster{cut, east},
@@ -159,7 +159,7 @@ func TestOnlyAPortWithoutDoubtIsCalledHealthy(t *testing.T) {
 		if d := Render(&c.analysis, Operator); d.Finding != c.want+rest || (d.Observed == rest) != (c.want != "") {
 			t.Errorf("%s: %+v", name, d)
 		}
-		if d := Render(&c.analysis, Owner); mostlyRejected(c.analysis.Facts) && d.Finding != string(allRejected) {
+		if d := Render(&c.analysis, Owner); mostlyRejected(c.analysis.Facts) && d.Finding != (allRejected{}).sentence() {
 			t.Errorf("%s: the owner reads %q", name, d.Finding)
 		}
 	}

@@ -115,7 +115,7 @@ func (c *culprit) withStatus() string {
 
 func (c *culprit) timeoutSubject() string {
 	timeout := c.errorSubject()
-	switch text := fmt.Sprintf("%s ends calls to %s", capitalized(timeout), c.cluster); {
+	switch text := fmt.Sprintf("%s ends calls to %s", explain.Capitalized(timeout), c.cluster); {
 	case c.cause == explain.CausePodsHang:
 		return fmt.Sprintf("Pods in %s do not answer within %s", c.cluster, timeout)
 	case c.cause == explain.CauseLinkSlow:
@@ -371,6 +371,10 @@ func (f onlyBytes) sentence() string {
 
 func (ordinaryCalls) sentence() string {
 	return "This cluster's calls are as usual, or there are none."
+}
+
+func (allRejected) sentence() string {
+	return "Almost all of this cluster's calls get a client error, such as 401 or 404. Causeway cannot tell whether that is intended."
 }
 
 func (opaquePool) sentence() string {

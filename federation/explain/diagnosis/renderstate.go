@@ -8,6 +8,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 func (f namedState) sentence() string {
@@ -108,7 +109,7 @@ func (f noEligibleCluster) clauses() (text, figures string) {
 
 func (f impairedCluster) clauses() (text, figures string) {
 	if text = f.obstacle.clause(); predicates[f.obstacle.Reason] == "" && f.obstacle.Reason != routing.ReasonTooFar { // a cluster's name keeps its case
-		text = capitalized(text)
+		text = explain.Capitalized(text)
 	}
 	return text + callsGoTo(f.to), ""
 }
