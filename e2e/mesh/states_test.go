@@ -68,7 +68,7 @@ func (s *scene) namesMistakes(t *testing.T) {
 	awaitFirstLine(t, s.administrator("us-west"), w.id, typo) // it lacks the object
 	awaitFirstLine(t, owner, w.id, typo+`.*\(written at `)
 	w.setPolicy(t, eastFirst)
-	story.AwaitText(t, "Healthy. This cluster's calls are as usual", func() string { return owner(t, "explain "+w.id) })
+	story.AwaitText(t, "Healthy. Calls from this cluster are as usual", func() string { return owner(t, "explain "+w.id) })
 
 	elsewhere := &webService{scene: s, namespace: w.namespace + "-east"}
 	elsewhere.apply(t, "us-east", "---\n{apiVersion: v1, kind: Namespace, metadata: {name: "+elsewhere.namespace+"}}")

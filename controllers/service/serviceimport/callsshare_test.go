@@ -104,7 +104,7 @@ func TestAStateThatNoCallFeelsKeepsTheConditionTrue(t *testing.T) {
 	if _, wrote := k.look(none, route); wrote {
 		t.Error("the same state is written again")
 	}
-	if c, _ := k.look(none, routing.Decision{}); c.Message != "Healthy. This cluster's calls are as usual, or there are none." || Recorded(k.managed()).Detail != "" {
+	if c, _ := k.look(none, routing.Decision{}); c.Message != "Healthy. Calls from this cluster are as usual, or there are none." || Recorded(k.managed()).Detail != "" {
 		t.Errorf("after the drain: %v", c)
 	}
 }

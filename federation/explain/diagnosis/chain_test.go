@@ -397,7 +397,7 @@ func TestCallsFromTheAddressOfANodeAreNobodys(t *testing.T) {
 	a.after(time.Minute) // before the pod is known for what it is
 	a.onHost, a.lastTier().fail = []federation.ServiceName{agent.Service}, 1
 	got := a.after(20 * time.Second)
-	if d := got.Of(agent); d.Root != nil || !strings.Contains(d.Next, "hosts' networks") {
+	if d := got.Of(agent); d.Root != nil || !strings.Contains(d.Next, "use hostNetwork") {
 		t.Error(d)
 	}
 	a.onHost = nil

@@ -370,7 +370,7 @@ func (f onlyBytes) sentence() string {
 }
 
 func (ordinaryCalls) sentence() string {
-	return "This cluster's calls are as usual, or there are none."
+	return "Calls from this cluster are as usual, or there are none."
 }
 
 func (allRejected) sentence() string {

@@ -36,7 +36,7 @@ const (
 	checkRoutes     stepKind = "The conditions of the HTTPRoutes and GRPCRoutes of {service} say why, and the header Proxy-Status of a failed request names the rule."
 	checkExport     stepKind = "Check the ServiceExport of {service} in {cluster}, and the residency rules that apply to it there."
 	raisePodLimit   stepKind = "Add pods to {service} in {cluster}, or raise the limit in the annotations of its ServiceExport."
-	checkBreaker    stepKind = "Find out why the calls to {service} last so long or are so many. The gateways' settings have the limits."
+	checkBreaker    stepKind = "Find out why the calls to {service} last so long or are so many. The limits are flags of the gateway: see docs/reference/gateway.md#circuit-breaker."
 	mayRaiseTimeout stepKind = "If they need longer, raise that timeout."
 	raiseTimeout    stepKind = "Raise that timeout, or remove it."
 )
@@ -82,7 +82,7 @@ const (
 	moveByHand      stepKind = "Drain the cluster, or set `mode: Automatic` in the RoutingPolicy."
 	awaitReturn     stepKind = "Its calls return by themselves."
 	awaitBudget     stepKind = "Find out why calls have lately failed or been late. Rollouts and drills wait until the burn slows."
-	checkOldPort    stepKind = "Gateways do not see new connections to port {name}: check that no caller still uses it."
+	checkOldPort    stepKind = "Check that no caller still uses port {name}. New connections to it no longer reach the gateways, so Causeway cannot count them."
 	restorePort     stepKind = "Change the callers' port, or give the Service port {name} again."
 )
 
@@ -98,7 +98,7 @@ const (
 	noteCleared     stepKind = "Their calls to {callees} do not account for this."
 	noteOpaque      stepKind = "They connect to {callees}, whose requests gateways cannot read."
 	noteCycle       stepKind = "Their calls to {callees} are as bad, but lead into a cycle of calls, and nothing tells where that has begun."
-	noteHostNetwork stepKind = "They use their hosts' networks, so gateways cannot tell their calls from others."
+	noteHostNetwork stepKind = "These pods use hostNetwork, so Causeway cannot tell which services they call."
 	noteNoCalls     stepKind = "None of their own calls has passed a gateway, and Causeway sees no others."
 	noteUnseen      stepKind = "Causeway does not see calls that pass no gateway."
 )

@@ -33,7 +33,7 @@ func TestCallsToARemovedPortAreNamed(t *testing.T) {
 	wantSentence(t, after(2*time.Second, nil), explain.CauseRule, still)
 	s.Called = true
 	wantSentence(t, after(2*time.Second, calls), explain.CauseNone, still)
-	wantSentence(t, after(12*time.Second, nil), explain.CauseNone, gone, "do not see new connections")
+	wantSentence(t, after(12*time.Second, nil), explain.CauseNone, gone, "no longer reach the gateways")
 	if d := after(30*time.Minute, nil); d.Detail != "" {
 		t.Errorf("half an hour after the last call: %s", d)
 	}
