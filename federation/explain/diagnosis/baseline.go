@@ -30,13 +30,18 @@ type baseline struct {
 
 // learn takes in a window. A young baseline is replaced by it: a service's first long polls end long after its first
 // other calls, so the first windows lack them.
-func (b *baseline) learn(s *table.Split, now time.Duration) {
+//
+// The link's times are left out while the link is newly lossy. Loss delays only some attempts, so the first windows
+// prove no rise, and a baseline that had learned from them would hide the rise in all later ones.
+func (b *baseline) learn(s *table.Split, l *link, now time.Duration) {
 	keep, weight := keepWeight, windowWeight
 	if pod := timesOf(&s.Pod); now-b.first < table.UseWindow+longestOf(&pod) || !b.mature(&pod, now) {
 		keep, weight, b.minute = 0, 1, minute{}
 	}
 	b.gateways.learn(&s.Gateways, keep, weight)
-	b.link.learn(&s.Link, keep, weight)
+	if keep == 0 || b.link.total() < minBaseline || !l.newlyLossy(b.first, now) {
+		b.link.learn(&s.Link, keep, weight)
+	}
 	b.pod.learn(&s.Pod, keep, weight)
 	b.unanswered = b.unanswered*keep + float32(s.Unanswered)*weight
 	b.windows, b.learned = b.windows*keep+weight*min(1, float32(now-b.first+Interval)/float32(table.UseWindow)), now

@@ -151,6 +151,26 @@ func TestAHangThatEndsIsNeverCalledSlow(t *testing.T) {
 	}
 }
 
+func TestPacketLossIsNotLearnedBeforeItIsFound(t *testing.T) {
+	for seed := range uint64(30) {
+		w := newWorld(seed)
+		w.rate, w.sigma, w.pod, w.rtt = 3, 1, time.Millisecond, time.Millisecond
+		w.play(time.Minute)
+		w.faults.loss, w.rate = 0.15, 10
+		if d := w.last(20 * time.Second); blameOf(d) != (blame{explain.CauseLinkLossy, home}) {
+			t.Errorf("seed %d: %s", seed, d)
+		}
+	}
+}
+
+func TestLastingPacketLossBecomesUsual(t *testing.T) {
+	w := newWorld(1)
+	w.play(time.Minute)
+	w.faults.loss = 0.15
+	wantSentence(t, w.last(29*time.Minute), explain.CauseLinkLossy)
+	wantSentence(t, w.last(3*time.Minute), explain.CauseNone)
+}
+
 func TestAChangeBecomesUsual(t *testing.T) {
 	w := newWorld(1)
 	w.play(time.Minute)

@@ -15,6 +15,7 @@
 //     a few slow tries, for which the sentence gives the age of the evidence, outliers among pods, and a dependency that has driven calls away.
 //  2. A time that no gateway has measured never names a cause.
 //  3. A baseline does not learn while its target has a finding, unless that has lasted for newUsual.
+//     The same holds for its link times while the heartbeats report packet loss that is newer than the baseline.
 //  4. Memory is bounded by maxTargets baselines and removed ports, historyPoints for each of their ports, and maxPairs.
 //  5. A sentence names no pod of Causeway's or of another cluster. One for a namespace's owner tells of another namespace only what the calls
 //     of the owner's pods have got.

@@ -20,6 +20,8 @@ type link struct {
 	degraded            bool
 	// slowAt and lossyAt are when it last was so, and downAt when one of its paths last was down; 0 is never.
 	slowAt, lossyAt, downAt time.Duration
+	// lossBegan is when the latest period of loss began. A pause shorter than a window does not end a period.
+	lossBegan time.Duration
 }
 
 // observe takes the paths to the cluster that are up.
@@ -36,6 +38,9 @@ func (l *link) observe(paths []*table.PathReport, now time.Duration) {
 	slices.Sort(rtts)
 	l.rtt = rtts[len(rtts)/2]
 	if l.lossy() {
+		if !lately(l.lossyAt, now) {
+			l.lossBegan = now
+		}
 		l.lossyAt = now
 	}
 	if l.slow() && now-l.learned >= newUsual {
@@ -52,6 +57,11 @@ func (l *link) observe(paths []*table.PathReport, now time.Duration) {
 }
 
 func (l *link) lossy() bool { return l.loss >= lossyFrom }
+
+// newlyLossy says whether the present window has packet loss that began after since, and has lasted for less than newUsual.
+func (l *link) newlyLossy(since, now time.Duration) bool {
+	return lately(l.lossyAt, now) && l.lossBegan > since && now-l.lossBegan < newUsual
+}
 
 // slow says whether the round trip is half again the usual one, even without what the gateways may have added.
 func (l *link) slow() bool {

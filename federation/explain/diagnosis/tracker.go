@@ -230,10 +230,10 @@ func (t *Tracker) learn(e *examination, cluster federation.ClusterName, s *table
 	}
 	switch {
 	case !e.disturbed(cluster):
-		b.learn(s, now)
+		b.learn(s, e.link(cluster), now)
 	case now-b.learned >= newUsual:
 		*b = baseline{first: now, last: now}
-		b.learn(s, now)
+		b.learn(s, e.link(cluster), now)
 	}
 }
 
