@@ -12,6 +12,7 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/e2e/internal/browser"
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
@@ -31,6 +32,8 @@ func TestConsole(t *testing.T) {
 	c.s.chapter(t, "a region dies", c.regionDies, changes)
 	c.s.chapter(t, "the keyboard and the theme", c.keyboard)
 	c.s.chapter(t, "every view fits a phone", c.phone, changes)
+	c.s.chapter(t, "nobody takes over if the standby fails its health check", c.standbyFailsCheck)
+	c.s.chapter(t, "a database waits for the promotion of its standby", c.standbyNeedsPromotion)
 	c.s.chapter(t, "a standby says that it is one", c.standby)
 	if logged := c.Logged(); len(logged) > 0 {
 		t.Errorf("the browser's console has %q", logged)
@@ -170,6 +173,38 @@ func (c *onCall) drains(t *testing.T) {
 	c.Shows(t, ".heading", `goes to us-east \(\d+ %\) and us-west \(\d+ %\) Returning: \d+ %`)
 	c.keep(t, "service-returning")
 	c.Shows(t, "h1", "goes to us-east$")
+}
+
+// standbyFailsCheck uses shop/checkout, because any other service beside it would still give us-west traffic to take over.
+func (c *onCall) standbyFailsCheck(t *testing.T) {
+	c.s.author().Await(t, "explain shop/checkout", "goes to us-east")
+	for _, cluster := range []string{"us-east", "us-west"} {
+		c.s.in(cluster).Run(t, "export shop/checkout --health-check HTTP --health-check-path /busy?at=us-west")
+		defer c.s.kubectl(t, cluster, "-n", "shop", "annotate", "serviceexport", "checkout", api.AnnotationHealthCheck+"-", api.AnnotationHealthCheckPath+"-")
+	}
+	const why = "the health check fails in us-west"
+	c.s.author().AwaitFailure(t, "simulate --lose region=us-east", why) // the page simulates only once
+	c.open(t, "whatif/us-east")
+	c.Shows(t, ".heading:has(.icon.bad) h1", "If us-east is lost, 1 service is unserved")
+	c.Shows(t, ".takers", "Nobody$")
+	c.Shows(t, ".readiness", "shop/checkout:80 Unserved None .*"+why)
+	c.keep(t, "whatif-failed-check")
+}
+
+func (c *onCall) standbyNeedsPromotion(t *testing.T) {
+	c.s.patch(t, `{"regions":null,"rollout":null,"active":{"cluster":"us-east"}}`)
+	defer func() {
+		c.s.patch(t, `{"regions":["us-east","us-west","eu-west"],"active":null}`)
+		unfence(t, c.s.author(), "shop", "checkout")
+	}()
+	const promote = "causewayctl promote shop/checkout --to us-west"
+	c.s.author().AwaitFailure(t, "simulate --lose region=us-east", promote) // the page simulates only once
+	c.open(t, "whatif/us-east")
+	c.Shows(t, ".heading:has(.icon.bad) h1", "If us-east is lost, 1 service is down until its standby is promoted")
+	c.Shows(t, ".takers", "Nobody$")
+	c.Shows(t, ".readiness", `shop/checkout:80 Needs promotion us-west \(after a promotion\)`)
+	c.Shows(t, ".readiness code", promote)
+	c.keep(t, "whatif-promotion")
 }
 
 func (c *onCall) slowPair(t *testing.T) {
