@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"path/filepath"
 	"regexp"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,6 +19,7 @@ import (
 	"github.com/causeway-mesh/causeway/e2e/load"
 	"github.com/causeway-mesh/causeway/e2e/mesh"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 // TestConsole watches the console of eu-west in Chromium. Its screenshots are in out/console.
@@ -34,6 +37,8 @@ func TestConsole(t *testing.T) {
 	c.s.chapter(t, "every view fits a phone", c.phone, changes)
 	c.s.chapter(t, "nobody takes over if the standby fails its health check", c.standbyFailsCheck)
 	c.s.chapter(t, "a database waits for the promotion of its standby", c.standbyNeedsPromotion)
+	c.s.chapter(t, "writes that fail everywhere burn the error budget", c.writesFail)
+	c.s.chapter(t, "slow calls name their cluster, and the setting that would move them", c.someCallsSlow)
 	c.s.chapter(t, "a standby says that it is one", c.standby)
 	if logged := c.Logged(); len(logged) > 0 {
 		t.Errorf("the browser's console has %q", logged)
@@ -161,7 +166,7 @@ func (c *onCall) drains(t *testing.T) {
 		}
 	}
 	c.open(t, "regions/us-east")
-	run("drain", "region", "us-east", "--for", "10m", "--return-ramp", "10s", "--reason", "new kernel")
+	run("drain", "region", "us-east", "--for", "10m", "--return-ramp", "20s", "--reason", "new kernel")
 	c.Shows(t, ".clusters", `us-east Drained <?\d+ s since .* requested in eu-west by \S+, until .* UTC: new kernel`)
 	c.open(t, "whatif/us-west")
 	c.Shows(t, "h1", "If us-west is lost, 1 service moves to a drained cluster")
@@ -172,6 +177,9 @@ func (c *onCall) drains(t *testing.T) {
 	run("undrain", "region", "us-east")
 	c.Shows(t, ".heading", `goes to us-east \(\d+ %\) and us-west \(\d+ %\) Returning: \d+ %`)
 	c.keep(t, "service-returning")
+	c.open(t, "")
+	c.Shows(t, "[data-topic=Traffic]", `1 service is returning: \d+ %`)
+	c.open(t, "services/shop/checkout")
 	c.Shows(t, "h1", "goes to us-east$")
 }
 
@@ -205,6 +213,37 @@ func (c *onCall) standbyNeedsPromotion(t *testing.T) {
 	c.Shows(t, ".readiness", `shop/checkout:80 Needs promotion us-west \(after a promotion\)`)
 	c.Shows(t, ".readiness code", promote)
 	c.keep(t, "whatif-promotion")
+}
+
+// writesFail fails a fifth of the calls, so a share of the writes alone would read 100 %.
+func (c *onCall) writesFail(t *testing.T) {
+	w := c.s.exportWeb(t, eastFirst+"objectives: {availability: 99.9%}, ")
+	w.writeEvery = 5 // odd, because the client alternates between two gateways
+	w.call(t, "eu-west", 20, 0)
+	w.awaitDiagnosis(t, func(explain.Diagnosis) bool { return w.east.calls.Load() > 200 })
+	writes := failing(func(r *http.Request) bool { return r.Method == http.MethodPost })
+	w.east.set(writes)
+	w.west.set(writes)
+	c.open(t, "services/"+w.id)
+	c.Shows(t, ".notes", `us-east is degraded: [12]\d % of calls failed in us-east \(all of them writes\).* us-west was refused: [12]\d % of calls failed there`)
+	c.Shows(t, ".figures", `Burning fast .*Budget burn [\d.]+×`)
+	c.keep(t, "service-writes")
+}
+
+func (c *onCall) someCallsSlow(t *testing.T) {
+	w := c.s.calledWeb(t, eastFirst)
+	var calls atomic.Int64
+	w.east.set(func(rw http.ResponseWriter, r *http.Request) {
+		delay := podTime
+		if calls.Add(1)%3 == 0 {
+			delay = 800 * time.Millisecond
+		}
+		taking(delay)(rw, r)
+	})
+	c.open(t, "services/"+w.id)
+	c.Shows(t, ".notes", `\d+ % of calls took longer than \S+ in us-east; calls move for this only if the RoutingPolicy has`)
+	c.Shows(t, ".notes code", `^objectives\.latencyP99$`)
+	c.keep(t, "service-some-slow")
 }
 
 func (c *onCall) slowPair(t *testing.T) {
