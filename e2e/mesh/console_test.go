@@ -290,6 +290,7 @@ func (c *onCall) regionDies(t *testing.T) {
 	c.Shows(t, ".cause + .notes", "It has left us-east: unreachable. .*The policy eu-west:shop/checkout orders the clusters")
 	c.Shows(t, ".targets", "us-west Serving intended 100% actual 100% 2 of 2 .* us-east Unreachable intended 0% actual 0%")
 	c.Shows(t, ".reasons", "Path Last resort .*Down.* Changes when a gateway of us-east answers ours")
+	c.Shows(t, ".times:has(canvas)", "us-west") // the chart loads after the rest
 	c.keep(t, "service")
 
 	c.open(t, "regions/us-east")
