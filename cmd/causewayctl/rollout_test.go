@@ -38,7 +38,7 @@ func TestRolloutTables(t *testing.T) {
 	lines := table(t, func(w io.Writer) { historyTable(w, p) })
 	wantLine(t, lines, "4 - us,eu checkout - newest")
 	wantLine(t, lines, "3 yes eu,us checkout - -")
-	wantLine(t, lines, "1 - - checkout,cart on a partition Keep; weights eu 3, us 1 undo target")
+	wantLine(t, lines, "1 - - checkout,cart onPartition: Keep; weights eu 3, us 1 undo target")
 }
 
 func TestRolloutCommandsEditAPolicyInARealAPIServer(t *testing.T) {

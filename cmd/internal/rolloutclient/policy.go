@@ -57,10 +57,10 @@ func (p *Policy) Note(generation int64) string {
 func OtherRules(v api.PolicyVersion) string {
 	var out []string
 	if v.OnPartition != "" && v.OnPartition != string(api.PartitionDemote) {
-		out = append(out, "on a partition "+v.OnPartition)
+		out = append(out, "onPartition: "+v.OnPartition)
 	}
 	if v.MaxRecordAge != nil {
-		out = append(out, fmt.Sprintf("records up to %s old", v.MaxRecordAge.Duration))
+		out = append(out, fmt.Sprintf("maxRecordAge: %s", v.MaxRecordAge.Duration))
 	}
 	if v.Rules != "" {
 		out = append(out, v.Rules)

@@ -111,7 +111,7 @@ var explain = [Checks]func(*Decision, *Candidate) Step{
 		if c.Verdict.Kind == federation.Draining {
 			s.Instead = "its gateways are no longer shutting down"
 		} else if c.Verdict.Kind.Dead() {
-			s.Value += fmt.Sprintf("; on a partition: %s, %d of %d agree", d.OnPartition, c.Verdict.Agree, c.Verdict.Of)
+			s.Value += fmt.Sprintf("; %d of %d clusters cannot reach it, and the policy has `onPartition: %s`", c.Verdict.Agree, c.Verdict.Of, d.OnPartition)
 		}
 		if c.Via != "" {
 			s.Value = fmt.Sprintf("via %s; %s", c.Via, s.Value)
