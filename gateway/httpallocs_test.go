@@ -21,8 +21,8 @@ func TestARequestWithoutRoutesKeepsToItsAllocations(t *testing.T) {
 		client func(*testing.T, net.Conn) (exchange func())
 		most   map[placement]float64
 	}{
-		"http":              {frugalHTTP1Pod, frugalHTTP1Client, map[placement]float64{ownCluster: 15, throughPair: 40}},
-		"kubernetes.io/h2c": {frugalHTTP2Pod, frugalHTTP2Client, map[placement]float64{ownCluster: 37, throughPair: 64}},
+		"http":              {frugalHTTP1Pod, frugalHTTP1Client, map[placement]float64{ownCluster: 13, throughPair: 28}},
+		"kubernetes.io/h2c": {frugalHTTP2Pod, frugalHTTP2Client, map[placement]float64{ownCluster: 18, throughPair: 35}},
 	} {
 		for at, most := range version.most {
 			s := at.imports(t, httpExport{appProtocol: name, pods: []string{rawPod(t, version.pod)}})
