@@ -398,7 +398,7 @@ groups:
         annotations:
           summary: "Too many calls to {{ $labels.service }} fail or are late for its objectives."
           description: >-
-            Rollouts and drills wait until the burn slows. Run `causewayctl explain` for the service: it shows whether a cluster with
+            Until the burn slows, rollouts wait and drills are refused. Run `causewayctl explain` for the service: it shows whether a cluster with
             ready endpoints is reachable or degraded, and how far away it is.
       - alert: CausewayResponsesLate
         expr: max by (observer, service) (causeway_engine_late_responses_ratio) > 0.01

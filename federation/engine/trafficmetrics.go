@@ -32,7 +32,7 @@ func newTrafficMetrics(view func() *reconcile.View) *trafficMetrics {
 		availability: desc("causeway_engine_objective_availability_ratio", "Share of the calls to a service port that must succeed, by its policy."),
 		latency:      desc("causeway_engine_objective_latency_seconds", "Objective for the p99 of the time until an endpoint of a service port accepts, by its policy."),
 		late:         desc("causeway_engine_late_responses_ratio", "Share of about the last minute's HTTP and gRPC responses that began after the policy's latencyP99."),
-		burning:      desc("causeway_engine_budget_burning_state", "1 while a service burns its error budget so fast that rollouts and drills wait."),
+		burning:      desc("causeway_engine_budget_burning_state", "1 while a service burns its error budget so fast that rollouts wait and drills are refused."),
 	}
 }
 

@@ -187,7 +187,7 @@ type Service struct {
 	Answers *Answers `json:"answers,omitempty"`
 	// Late is set while more of their responses are late than latencyP99 allows.
 	Late *Late `json:"late,omitempty"`
-	// Burn is set while they use up the service's error budget so fast that rollouts and drills wait.
+	// Burn is set while they use up the service's error budget so fast that rollouts wait and drills are refused.
 	Burn *Burn `json:"burn,omitempty"`
 	// Shed is the part of new connections that is refused for want of headroom, 0 to 1.
 	Shed       float64     `json:"shed,omitempty"`

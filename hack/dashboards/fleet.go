@@ -16,7 +16,7 @@ func fleet() *builder {
 				stat(now(rate("", requests, observed), "requests"), base("text")),
 			panel{title: "Failed requests", about: "The share with no answer, a 5xx status or a gRPC status that blames the server.", unit: ratio}.
 				stat(now(failures("", observed), "failed"), base("green"), from(0.01, "orange"), from(0.05, "red")),
-			panel{title: "Budgets burning", about: "Services whose error budget burns so fast that rollouts and drills wait."}.
+			panel{title: "Budgets burning", about: "Services whose error budget burns so fast that rollouts wait and drills are refused."}.
 				stat(now(aggregate("sum", "", highest("service", "causeway_engine_budget_burning_state", observed)), "services"), base("green"), from(1, "red")),
 			panel{title: "Highest drift", about: "The largest share of a service's requests that goes elsewhere than its route intends.", unit: ratio}.
 				stat(now(highest("", "causeway_engine_traffic_drift_ratio", observed), "drift"), base("green"), from(0.25, "orange")),

@@ -54,7 +54,7 @@ func checkErrorBudgets(j judge) (out []Result) {
 		if s := &j.Status.Value.Services[i]; s.Burn != nil && s.Service != last && !j.leaderless && j.concerns(s.Service) {
 			last = s.Service // its ports share the budget
 			out = append(out, advisory(errorBudget.warn("the error budget of %s burns %s", s.Service, s.Burn).
-				fix("`causewayctl explain %s` says whether calls still fail or are late. Rollouts and drills wait until the burn slows.", s.Service)))
+				fix("`causewayctl explain %s` says whether calls still fail or are late. Until the burn slows, rollouts wait and drills are refused.", s.Service)))
 		}
 	}
 	return bounded(errorBudget, out)

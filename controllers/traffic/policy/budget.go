@@ -39,7 +39,7 @@ func warnBurning(view *reconcile.View, policy *api.RoutingPolicy) {
 		return
 	}
 	slices.Sort(burning)
-	message := fmt.Sprintf("calls to %s use up the error budget much faster than spec.objectives allows, so rollouts and drills wait; `causewayctl explain` in the calling cluster has the rate",
+	message := fmt.Sprintf("calls to %s use up the error budget much faster than spec.objectives allows, so rollouts wait and drills are refused; `causewayctl explain` in the calling cluster has the rate",
 		federation.Abridge(burning, ", ", maxBurningNamed))
 	condition.False(&policy.Status.Conditions, api.ConditionWithinErrorBudget, api.ReasonBudgetBurns, message, policy.Generation)
 }

@@ -208,7 +208,7 @@ func (o *overview) objectives() answer {
 		one, many, alone string
 		tally            string
 	}{
-		{objectiveBurning, "error budget is burning fast", "error budgets are burning fast", "Rollouts and drills are paused", ""},
+		{objectiveBurning, "error budget is burning fast", "error budgets are burning fast", "Rollouts wait, and drills are refused", ""},
 		{objectiveMissed, "service misses its objectives", "services miss their objectives", "In the last 5 minutes", "missed"},
 		{objectiveLate, "service answers later than promised", "services answer later than promised", "In the last minute", "late"},
 		{objectiveMet, "service meets its objectives", "services meet their objectives", "In the last 5 minutes", "met"},

@@ -81,7 +81,7 @@ const (
 	addCapacity     stepKind = "Add pods, or raise the policy's priority."
 	moveByHand      stepKind = "Drain the cluster, or set `mode: Automatic` in the RoutingPolicy."
 	awaitReturn     stepKind = "Its calls return by themselves."
-	awaitBudget     stepKind = "Find out why calls have lately failed or been late. Rollouts and drills wait until the burn slows."
+	awaitBudget     stepKind = "Find out why calls have lately failed or been late. Until the burn slows, rollouts wait and drills are refused."
 	checkOldPort    stepKind = "Check that no caller still uses port {name}. New connections to it no longer reach the gateways, so Causeway cannot count them."
 	restorePort     stepKind = "Change the callers' port, or give the Service port {name} again."
 )
