@@ -78,7 +78,7 @@ func (o *options) bind(f *pflag.FlagSet) {
 	f.StringVar(&o.logLevel, "log-level", o.logLevel, "log level: debug, info, warn or error")
 	f.DurationVar(&o.delay, "shutdown-delay", o.delay, "how long to keep accepting connections after SIGTERM while /readyz already fails; set a few seconds in a pod")
 	f.StringVar(&o.maxDelay, "max-shutdown-delay", envOr("CAUSEWAY_MAX_SHUTDOWN_DELAY", "0s"), "longest `duration` after SIGTERM for which the gateway keeps accepting connections beyond --shutdown-delay, if local clients still connect (env CAUSEWAY_MAX_SHUTDOWN_DELAY)")
-	f.DurationVar(&o.drain, "drain-timeout", o.drain, "how long open connections may continue after --shutdown-delay")
+	f.DurationVar(&o.drain, "drain-timeout", o.drain, "how long open connections may continue after the gateway has stopped listening")
 	f.StringVar(&o.stateDir, "state-dir", o.stateDir, "directory, not shared with other replicas, in which the last route table is saved for use after a restart; nothing is saved if it does not exist")
 	f.StringVar(&o.handover, "handover", o.handover, "Unix socket through which a new process on this host takes over the listening sockets of the old one; disabled if empty")
 	f.DurationVar(&o.connDrain, "connection-drain", o.connDrain, "how long an open connection may stay with a cluster that no longer gets new ones, or twice as long while it is active; 0 is no limit")

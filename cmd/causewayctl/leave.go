@@ -45,6 +45,6 @@ After an interruption, run the command again. To come back, the cluster needs a 
 	}
 	i.addTimeout(cmd.Flags(), 5*time.Minute)
 	cmd.Flags().BoolVar(&o.Force, "force", false, "leave although other members depend on this cluster")
-	cmd.Flags().BoolVar(&o.Purge, "purge", false, "also delete your ServiceExports and RoutingPolicies, and their CRDs")
+	cmd.Flags().BoolVar(&o.Purge, "purge", false, "also delete Causeway's CRDs with all your policies, drains and drills; the CRDs of the MCS API go too, with your ServiceExports, if init or join created them")
 	return cmd
 }

@@ -142,7 +142,7 @@ give --ca, or --bundle and switch the issuer when this command tells you to.`,
 	p.DurationVar(&o.grace, "grace", rotator.DefaultGrace, "how long the rotation waits for open connections that use the old key before it resets them")
 	p.DurationVar(&o.timeout, "timeout", 15*time.Minute, "how long to watch; the rotation goes on afterwards")
 	p.BoolVar(&o.wait, "wait", true, "watch until the rotation has ended")
-	p.BoolVar(&o.abort, "abort", false, "cancel a rotation that has not replaced a certificate yet")
+	p.BoolVar(&o.abort, "abort", false, "cancel a rotation; certificates that it has already replaced stay")
 	return cmd
 }
 

@@ -37,7 +37,7 @@ func newRoutes(reg prometheus.Registerer) *Routes {
 		}, []string{"service", "rule", "backend", "code"}),
 		mirrored: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "causeway_gateway_mirrored_requests_total",
-			Help: "Copies of requests, by rule, mirror and result: answered, failed, or skipped as too_large, incomplete, fenced or overloaded.",
+			Help: "Copies of requests, by rule, mirror and result: answered, failed, or not sent. The reasons for not sending are too_large, incomplete, overloaded and fenced (the mirror's service has an active cluster).",
 		}, []string{"service", "rule", "backend", "result"}),
 		requestLimit: newSeriesLimit(maxRouteSeries, 0), mirrorLimit: newSeriesLimit(maxMirrorSeries, 0),
 	}
