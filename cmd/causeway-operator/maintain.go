@@ -66,7 +66,9 @@ is removed from them.
 
 Other members depend on this cluster if it is the only author (a cluster that may change
 the federation), or if it runs a voting member of the built-in policy store. In that case
-the command changes nothing, and tells you how to hand these roles over.
+the command changes nothing, and tells you how to hand these roles over. It also refuses
+while a bound Service reaches its own pods only through the gateways. In that case, first
+run "causewayctl unbind".
 
 The Helm chart runs this before it is uninstalled. Run it while the operators are still
 running, so that they can withdraw the cluster; without them it takes longer.`,
@@ -92,7 +94,7 @@ running, so that they can withdraw the cluster; without them it takes longer.`,
 	f := cmd.Flags()
 	f.StringVar(&kubeconfig, "kubeconfig", "", "path to the cluster's kubeconfig file (default: the pod's service account)")
 	f.StringVar(&cfg.Namespace, "namespace", envOr("POD_NAMESPACE", "causeway-system"), "namespace in which Causeway is installed (env POD_NAMESPACE)")
-	f.BoolVar(&cfg.Force, "force", false, "uninstall although other members depend on this cluster")
+	f.BoolVar(&cfg.Force, "force", false, "uninstall although other members or a bound Service depend on this installation")
 	f.DurationVar(&cfg.Withdraw, "withdraw-timeout", 20*time.Second, "how long to wait for the operators to withdraw the cluster from the federation")
 	f.DurationVar(&within, "timeout", within, "time limit for the whole command")
 	return cmd

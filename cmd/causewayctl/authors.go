@@ -25,13 +25,14 @@ func authorsCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "authors",
 		Short: "List, add and remove authors, the clusters that may change the federation",
-		Long: `List the members with their locations, and say which are authors. An author publishes
-policies and drains, admits and removes clusters, and administers the built-in store. All
-authors have the same rights: any of them can make another cluster an author or take that
-role away, and all members apply the change.
+		Long: `List the members with their locations, and say which are authors. An author is a cluster
+that may publish policies and drains, admit and remove clusters, and administer the
+built-in policy store. All authors have the same rights: any of them can make another
+cluster an author or take that role away, and all members apply the change.
 
 A member that sets the authors or a location in its own spec.authority keeps using those
-settings. This command names such members, and so does "causewayctl check". See
+settings. This command names such members, and so does "causewayctl check". The
+federation's first cluster is an exception while its own list names only itself. See
 docs/guide/production.md.`,
 		Example: "  causewayctl authors --context us-east\n  causewayctl authors add eu-west --context us-east",
 		Args:    cobra.NoArgs,
@@ -51,8 +52,9 @@ no private key is copied between clusters. Anyone who controls an author control
 federation, so keep the number of authors small.`),
 		authorsChangeCommand(f, "remove", "Take the author role away from clusters, which remain members", `Take the author role away from clusters. They remain members. Set --context to another
 author, which inherits their policies, their residency rules and their admissions (the
-signed records that let other clusters join). These stay in force, but their drains and
-drills end. An author cannot take away its own role, so one author always remains.`),
+signed records that let other clusters join). These stay in force, but the former
+authors' drains and drills end. An author cannot take away its own role, so one author
+always remains.`),
 	)
 	return cmd
 }

@@ -17,11 +17,13 @@ func backupCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up the federation's first cluster to an encrypted file",
-		Long: `Write one encrypted file from which "causewayctl init --restore" restores the founder: the
-first cluster of a federation that uses the built-in policy store. The file contains the
-cluster's chart values, its root CA and the store's CA with their keys, the admissions of
-the other clusters, and its RoutingPolicies, Drains, AccessPolicies and ServiceExports.
-The command changes nothing in the cluster.
+		Long: `Write one encrypted file from which "causewayctl init --restore" restores the founder:
+the first cluster of a federation that uses the built-in policy store. The file contains
+the cluster's chart values, its root CA (unless you use your own issuer) and the store's
+CA with their keys, the signed records that admit the other clusters, and its
+RoutingPolicies, Drains, AccessPolicies and ServiceExports. The command changes nothing
+in the cluster. While other clusters run voting members of the store, the backup cannot
+be restored: use "causewayctl token create --replace" instead.
 
 The passphrase must have at least 12 characters. The command reads the new backup back
 before it renames it to FILE, which replaces any earlier backup of that name. Back up

@@ -15,17 +15,18 @@ func bindCommand(f *flags) *cobra.Command {
 	cmd := serviceCommand(f, &cobra.Command{
 		Use:   "bind SERVICE",
 		Short: "Route calls to an ordinary Service name to an imported service",
-		Long: `Bind a Service to an import, so that callers of NAME.NAMESPACE.svc.cluster.local, an
-Ingress or an HTTPRoute reach other clusters without a change.
+		Long: `Bind a Service to a ServiceImport, so that callers of NAME.NAMESPACE.svc.cluster.local,
+an Ingress or an HTTPRoute reach other clusters without a change.
 
 A Service with a selector keeps its pods, and its calls go to the import only while none
 of them is ready. With --always its selector moves to a new Service, NAME-pods, from which
 the export takes its pods: all calls then go through the gateways and follow every policy.
 A Service that does not exist is created, with the import's ports and no selector.
 
-If a RoutingPolicy lets only one active cluster serve the service, you must give --always,
-because a selector would let callers reach the local pods while this cluster is fenced.
-The command refuses a Service whose selector or endpoints another controller owns.
+If a RoutingPolicy lets only one active cluster serve the service, you must give
+--always, because a selector would let callers reach the local pods while another cluster
+is the active one. The command refuses a Service whose selector or endpoints another
+controller owns.
 
 SERVICE is name or namespace/name. If Git or Helm owns it, make the same change there:
 docs/reference/names.md.`,
@@ -53,7 +54,8 @@ func unbindCommand(f *flags) *cobra.Command {
 Service, the command gives it the selector of that Service. It also deletes the Service
 NAME-pods if "causewayctl bind --always" created it. If only one active cluster may serve
 the service, you must give --force, because callers can then reach the local pods while
-this cluster is fenced. The command works while operators and gateways are down.
+another cluster is the active one. The command works while operators and gateways are
+down.
 
 SERVICE is name or namespace/name.`,
 		Example: "  causewayctl unbind shop/checkout --context us-east",
@@ -64,6 +66,6 @@ SERVICE is name or namespace/name.`,
 		}
 		return err
 	})
-	cmd.Flags().BoolVar(&force, "force", false, "give the selector back although the service has an active cluster")
+	cmd.Flags().BoolVar(&force, "force", false, "give the selector back although only one active cluster may serve the service")
 	return cmd
 }

@@ -29,14 +29,16 @@ func bypassCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "bypass [SERVICE]",
 		Short: "Bypass Causeway: route bound Services to their own pods",
-		Long: `Route bound Services directly to this cluster's pods, so that their calls bypass the
-gateways. The command acts on all bound Services of the cluster, on those of a namespace,
-or on one SERVICE. It needs only the API server. Without --yes it only shows what it would
-do.
+		Long: `Route bound Services (see "causewayctl bind") directly to this cluster's pods, so that
+their calls bypass the gateways. The command acts on all bound Services of the cluster,
+on those of a namespace, or on one SERVICE. It needs only the API server. Without --yes
+it only shows what it would do.
 
-The command lists and skips a Service that has no ready pod in this cluster. It also skips
-one that has rules which only the gateways enforce: an active cluster, routes, residency
-rules or access rules. Calls to names in clusterset.local still go through the gateways.
+The command lists each Service that it skips, with the reason. For example, it skips one
+that has no ready pod in this cluster, or that only one active cluster may serve. It also
+skips a Service without a selector that needs the gateways for routes, residency rules,
+access rules or the PROXY protocol. Calls to names in clusterset.local still go through
+the gateways.
 
 A bypassed Service does not fail over, and follows no policy or drain. The bypass lasts
 until you run the command with --undo. Even then, each Service keeps using its own pods
@@ -75,8 +77,8 @@ SERVICE is name or namespace/name.`,
 	}
 	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of the Services (default: all, or for SERVICE the context's)")
 	cmd.Flags().BoolVar(&o.yes, "yes", false, "make the changes")
-	cmd.Flags().BoolVar(&o.undo, "undo", false, "bind bypassed Services as they were")
-	cmd.Flags().StringSliceVar(&o.ignore, "ignore", nil, "also bypass Services with these rules: access, residency, route, or unknown")
+	cmd.Flags().BoolVar(&o.undo, "undo", false, "end the bypass, and bind the Services as they were before")
+	cmd.Flags().StringSliceVar(&o.ignore, "ignore", nil, "also bypass Services with these kinds of rules: access, residency, route, or unknown (no operator has recorded the rules, or the import is gone)")
 	cmd.Flags().DurationVar(&o.timeout, "timeout", 2*time.Minute, "how long to wait for all Services")
 	cmd.MarkFlagsMutuallyExclusive("undo", "ignore")
 	return cmd

@@ -37,10 +37,10 @@ member closes its connections with that cluster, refuses its certificates, and d
 exports, drains and drills. The built-in policy store deletes the cluster's etcd user and
 etcd member.
 
-You can remove any author, including the founder. The cluster of --context then inherits
-the removed author's policies, residency rules and admissions (the signed records that let
-other clusters join). These stay in force, and the command lists them. If the author was
-compromised, read that list, and give --drop to end them.
+You can remove any other author, including the federation's first cluster. The cluster of
+--context then inherits the removed author's policies, residency rules and admissions
+(the signed records that let other clusters join). These stay in force, and the command
+lists them. If the author was compromised, read that list, and give --drop to end them.
 
 This cannot be undone, and the name cannot be used again. Without --yes, the command only
 says what would happen, and exits with 1. A cluster that you still control can run
@@ -80,7 +80,7 @@ docs/reference/trust.md.`,
 	p.StringVar(&o.Reason, "reason", "", "why the cluster is removed, for the audit records; one line of at most 200 bytes")
 	p.BoolVar(&o.Yes, "yes", false, "remove; without it, only say what would happen")
 	p.BoolVar(&o.Force, "force", false, "permanently block a name that the federation does not know, such as that of a cluster that has left")
-	p.StringSliceVar(&o.Drop, "drop", nil, "what to delete together with a removed author: policies (with their residency rules), admissions, or both")
+	p.StringSliceVar(&o.Drop, "drop", nil, "what to delete together with a removed author: policies (with their residency rules), admissions (the signed records that let other clusters join), or both")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }

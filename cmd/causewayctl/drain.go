@@ -50,20 +50,22 @@ func drainCommand(f *flags) *cobra.Command {
 		Use:   "drain region|cluster|zone|service NAME",
 		Short: "Move traffic away from a region, a cluster or a zone",
 		Long: `Move traffic away from a region or a cluster, for all services or for one. All clusters
-of the federation follow the drain until you run "causewayctl undrain", or until the
-time given with --for has passed. A drain of a zone takes its gateways and pods out of use.
+of the federation follow the drain until you run "causewayctl undrain", or until the time
+given with --for has passed. A drain of a zone moves traffic away from its gateways and
+pods at once, and does not accept --wait, --ramp, --return-ramp or --close-after.
 
-The command first prints what will move. It then runs a preflight check, which tests the
-clusters that would receive the calls for up to 5 s. It refuses a drain that would leave a
+The command first prints what will move. Unless the traffic leaves a cluster that is
+already failing, Causeway then runs a preflight check, which takes up to 5 s to test the
+clusters that would receive the calls. The command refuses a drain that would leave a
 service without eligible endpoints, send its calls to a cluster that fails, or leave a
-cluster without gateways. Use --except to leave such a service where it is, or --force to
-skip all these checks.
+cluster without gateways. Use --force to skip these checks or, for a region or a cluster,
+--except to leave such a service where it is.
 
 The command creates a Drain object, which records your user name and the reason. If an
 equal Drain exists that lasts as long, the command reuses it. With --wait, the command
 returns once nothing is routed to the drained location and no call or connection is left
-there. It then exits with 1 if the moved calls get worse answers than before, or if a
-headless service still has pods there.`,
+there. It stops waiting and exits with 1 if the moved calls get worse answers than
+before, or if only pods of headless services are left there, which no drain moves.`,
 		Example: `  causewayctl drain region us-east --for 2h --reason "network maintenance"
   causewayctl drain region us-east --except shop/orders-db --close-after 30s --wait
   causewayctl drain cluster us-east-2 --preview
@@ -85,10 +87,10 @@ headless service still has pods there.`,
 	}
 	o.flags(cmd)
 	namespaceFlag(cmd, &namespace)
-	cmd.Flags().StringSliceVar(&except, "except", nil, "services that are not drained, at most 64; may be repeated")
+	cmd.Flags().StringSliceVar(&except, "except", nil, "for a region or a cluster: services that are not drained, at most 64; may be repeated")
 	cmd.Flags().DurationVar(&o.ramp, "ramp", 0, "how long traffic takes to leave, 1s to 1h (default: each policy's spill.ramp)")
 	cmd.Flags().DurationVar(&o.returnRamp, "return-ramp", 0, "how long traffic takes to return, 1s to 1h (default: each policy's spill.ramp)")
-	cmd.Flags().DurationVar(&o.closeAfter, "close-after", 0, "how long open connections may stay before gateways close them at an idle moment, 1s to 24h (default: the connection drain)")
+	cmd.Flags().DurationVar(&o.closeAfter, "close-after", 0, "how long open connections may stay before gateways close them at an idle moment, 1s to 24h (default: each policy's connectionDrain, or else the gateways' --connection-drain)")
 	cmd.Flags().BoolVar(&o.wait, "wait", false, "show the progress, and return when no traffic is left")
 	cmd.Flags().DurationVar(&o.timeout, "timeout", 30*time.Minute, "time limit for --wait; the drain stays in force after it")
 	cmd.Flags().DurationVar(&o.hold, "for", 0, "how long the drain lasts, 1m to 720h (default: until undrain)")

@@ -23,11 +23,13 @@ func exportCommand(f *flags) *cobra.Command {
 		Use:   "export SERVICE...",
 		Short: "Make a Service reachable from all clusters",
 		Long: `Create a ServiceExport for a Service, and wait until it is published. Pods in every
-cluster that has the namespace can then call NAME.NAMESPACE.svc.clusterset.local.
+cluster that has the namespace can then call NAME.NAMESPACE.svc.clusterset.local, unless
+access or residency rules forbid it.
 
 With --health-check, the cluster's gateways check the Service's pods, and traffic leaves
-those that fail. These flags replace any health check that the export already has. Without
-them, the export keeps its check. Give every cluster's export the same check.
+those that fail. The health check flags replace any health check that the export already
+has. Without them, the export keeps its check. Give every cluster's export the same
+check.
 
 --primary-check is for a service that only one active cluster may serve. After
 "causewayctl promote", this cluster starts serving only when one of its pods passes that

@@ -19,8 +19,9 @@ func failbackCommand(f *flags) *cobra.Command {
 		Use:   "failback SERVICE",
 		Short: "Let traffic return to a cluster that is awaiting failback",
 		Long: `Let traffic return to the clusters that are awaiting failback. Under a RoutingPolicy with
-manual failback, traffic stays away from a cluster that has failed until you run this
-command. Causeway first tests these clusters with a preflight check, and then returns
+manual failback, a cluster that has failed gets calls only if no other cluster can take
+them, until you run this command. Unless the cluster that has the traffic now is failing,
+Causeway first tests the returning clusters with a preflight check. It then returns
 traffic in steps. If one of them fails the check, traffic returns to none of them.
 
 The command raises spec.failback.release, which starts the failback for all services of

@@ -15,14 +15,16 @@ func initCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init --federation NAME",
 		Short: "Install Causeway in the first cluster of a new federation",
-		Long: `Install Causeway in the first cluster of a new federation, and wait until it is ready.
-The cluster gets operators, gateways, DNS servers, a root CA of its own and the
-federation's policy store. It is the federation's author: it admits other clusters, and
-policies are applied in it. The result is a Helm release named causeway.
+		Long: `Install Causeway in the first cluster of a new federation, and wait until it is ready. By
+default the cluster gets operators, gateways, DNS servers, a root CA of its own and the
+federation's policy store. It becomes the federation's first author: the cluster that
+admits other clusters, and in which you apply policies. The result is a Helm release
+named causeway.
 
-The cluster needs cert-manager and a persistent volume. Nothing is changed if something
-is missing. After an interruption or a timeout, run the command again: it keeps the
-values of the earlier run, unless you give others.
+The cluster needs cert-manager and, for the built-in policy store, a persistent volume.
+The command checks for them before it changes anything. After an interruption or a
+timeout, run the command again: it keeps the values of the earlier run, unless you give
+others.
 
 With --restore, the command restores a lost founder (the federation's first cluster) from
 a file that "causewayctl backup" wrote. The new cluster must not have Causeway installed,

@@ -29,7 +29,7 @@ func (i *installFlags) addTimeout(p *pflag.FlagSet, fallback time.Duration) {
 }
 
 func (i *installFlags) addChart(p *pflag.FlagSet, o *install.ChartOptions) {
-	p.Lookup("timeout").Usage += "; the default is extended by the time that gateway.peerWaitSeconds needs"
+	p.Lookup("timeout").Usage += "; without this flag, the command waits longer if the gateways may need it, for example because of the chart value gateway.peerWaitSeconds"
 	p.BoolVar(&i.dryRun, "dry-run", false, "run the checks and change nothing; with -o yaml, print the objects")
 	p.StringVar(&o.ImageRepository, "image-repository", "", "prefix of the images causeway-operator and causeway-gateway, such as registry.example.org/causeway; a new installation needs it")
 	p.StringVar(&o.ImageTag, "image-tag", "", "tag of the images (default: the version of this program)")
@@ -47,7 +47,7 @@ func (i *installFlags) addOptions(p *pflag.FlagSet, o *install.Options) {
 	p.StringVar(&o.Expose, "expose", "", "how other clusters reach the gateways: LoadBalancer, NodePort, HostPort, None (at the pods' IPs), or Outbound if this cluster can only dial out (default: LoadBalancer)")
 	p.StringVar(&o.Issuer, "issuer", "", "your own cert-manager issuer: NAME of an Issuer in causeway-system, or ClusterIssuer/NAME (default: a new root CA for this cluster)")
 	p.StringSliceVar(&o.StoreEndpoints, "store-endpoints", nil, "URLs of your own etcd, whose client certificate must be in the Secret causeway-store (default: the built-in store)")
-	p.StringVar((*string)(&o.DNS), "dns", string(install.DNSRestart), "forwarding of clusterset.local: restart adds the rule and restarts CoreDNS if it has two ready replicas and can do a rolling update, reload only adds it, skip leaves the cluster's DNS alone")
+	p.StringVar((*string)(&o.DNS), "dns", string(install.DNSRestart), "how to set up the rule by which the cluster's DNS forwards clusterset.local: restart adds the rule and restarts CoreDNS if it has two ready replicas and can do a rolling update, reload only adds it, skip leaves the cluster's DNS alone")
 }
 
 // cluster connects to a context's cluster. Its progress goes to standard error, with the time since now.

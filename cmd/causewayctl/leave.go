@@ -17,14 +17,17 @@ func leaveCommand(f *flags) *cobra.Command {
 		Use:   "leave",
 		Short: "Leave the federation and remove Causeway from a cluster",
 		Long: `Undo "causewayctl init" or "causewayctl join". The cluster withdraws from its federation.
-Then its imports, the DNS rule, the Helm release, its keys and its policy store's data are
-deleted. If those commands created them, so are the CRDs and the namespace, with whatever
-you have put into it. Your ServiceExports and RoutingPolicies stay, with their CRDs,
-unless you give --purge. CRDs of the MCS API that were there before always stay.
+Then its imports, the DNS rule, the Helm release, its keys and its policy store's data
+are deleted. If init or join created the namespace, it is deleted too, with whatever you
+have put into it. So are the CRDs that init or join created, except those that still have
+objects, such as your ServiceExports and RoutingPolicies; see --purge. CRDs of the
+Multi-Cluster Services (MCS) API that were there before always stay.
 
 Other members depend on this cluster if it is the only author (a cluster that may change
 the federation), or if it runs a voting member of the built-in policy store. In that case
-the command changes nothing, and tells you how to hand these roles over.
+the command changes nothing, and tells you how to hand these roles over. It also refuses
+while a bound Service reaches its own pods only through the gateways. In that case, first
+run "causewayctl unbind".
 
 After an interruption, run the command again. To come back, the cluster needs a new token.`,
 		Example: "  causewayctl leave --context eu-west",
@@ -44,7 +47,7 @@ After an interruption, run the command again. To come back, the cluster needs a 
 		},
 	}
 	i.addTimeout(cmd.Flags(), 5*time.Minute)
-	cmd.Flags().BoolVar(&o.Force, "force", false, "leave although other members depend on this cluster")
+	cmd.Flags().BoolVar(&o.Force, "force", false, "leave although other members or a bound Service depend on this installation")
 	cmd.Flags().BoolVar(&o.Purge, "purge", false, "also delete Causeway's CRDs with all your policies, drains and drills; the CRDs of the MCS API go too, with your ServiceExports, if init or join created them")
 	return cmd
 }

@@ -21,10 +21,11 @@ func clusterLocateCommand(f *flags) *cobra.Command {
 		Use:   "locate NAME [--region REGION] [--jurisdiction JURISDICTION]",
 		Short: "Change where residency rules place a cluster",
 		Long: `Change the region or the jurisdiction that residency rules use for a cluster. The change
-applies in every member at once. Set --context to an author (a cluster that may change the
-federation). A value whose flag you leave out stays as it is.
+applies in every member, except one that sets that cluster's location in its own
+spec.authority. Set --context to an author (a cluster that may change the federation). A
+value whose flag you leave out stays as it is.
 
-If the region that a cluster registers differs from the one set with this command, the
+If a cluster's chart value cluster.region differs from the one set with this command, the
 cluster has no location and fails every residency rule. After changing the region, run
 "causewayctl upgrade" in that cluster with --set cluster.region.`,
 		Example: "  causewayctl cluster locate london --jurisdiction UK --context us-east",

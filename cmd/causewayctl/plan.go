@@ -36,8 +36,9 @@ cluster that calls it, the plan shows where new connections go now and where the
 go. Nothing is changed. The API server validates the objects in a dry run, and the
 cluster's operator then predicts the result for all clusters.
 
-In the output, the line "tries" under a route lists the clusters that calls are sent to
-now, and the line "then" lists them after the change.
+If a route's clusters or weights would change, the lines "order before" and "order after"
+list the clusters in the order in which calls try them. Clusters joined by + share the
+calls.
 
 A policy's order, as in "order 4194305", is a serial number from its first publication.
 If two equally specific policies give a setting different values, the lower order wins.

@@ -32,9 +32,9 @@ func policyListCommand(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the policies, defaults, export rules and drains of all authors",
-		Long: `List the policies, defaults, export rules and drains of all authors, as this cluster sees
-them. If the cluster that published an entry is gone, the column KEPT BY names the author
-that inherited the entry.`,
+		Long: `List the policies, defaults, export rules and drains of all authors (the clusters that
+may change the federation), as this cluster sees them. If the cluster that published an
+entry is gone, the column KEPT BY names the author that inherited the entry.`,
 		Example: "  causewayctl policy list --context eu-west",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -64,7 +64,7 @@ func policyChange(f *flags, cmd *cobra.Command, do func(context.Context, amend.A
 		target.Title = args[0]
 		return asAuthor(cmd.Context(), f, timeout, func(ctx context.Context, a amend.Author) error { return do(ctx, a, target) })
 	}
-	cmd.Flags().StringVar(&target.Origin, "origin", "", "the cluster that published it, if several did")
+	cmd.Flags().StringVar(&target.Origin, "origin", "", "the cluster that published the policy, if several have one of that name")
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }
@@ -73,14 +73,16 @@ func policyAdoptCommand(f *flags) *cobra.Command {
 	return policyChange(f, &cobra.Command{
 		Use:   "adopt NAMESPACE/NAME",
 		Short: "Make another author's policy this cluster's own",
-		Long: `Make another author's policy this cluster's own. The command creates a RoutingPolicy with
-the same rules as the version in force, waits until it is published, and then deletes the
-other author's. Its residency rule holds throughout. The rollout plan is not copied, and
-the policy becomes the youngest, so it loses a conflict with any other.
+		Long: `Move a policy to this cluster from another author (a cluster that may change the
+federation). The command creates a RoutingPolicy with the same rules as the version in
+force, waits until it is published, and then deletes the other author's. Its residency
+rule holds throughout. The rollout plan is not copied, and neither are regions and
+clusters that have left the federation. The copy is the newest policy, so it loses a
+conflict with an equally specific one.
 
 If this cluster has a RoutingPolicy of that name already, that one takes over, provided
-that it keeps the residency rule. In the cluster that first published it, the policy shows
-the reason Superseded.`,
+that it keeps the residency rule and spec.active. In the other author, the original
+policy shows the reason Superseded.`,
 		Example: "  causewayctl policy adopt shop/checkout --context eu-west",
 	}, policyadopt.Adopt)
 }
@@ -90,9 +92,10 @@ func policyDeleteCommand(f *flags) *cobra.Command {
 	cmd := policyChange(f, &cobra.Command{
 		Use:   "delete NAMESPACE/NAME|defaults|exporters [--yes]",
 		Short: "Take another author's policy out of force",
-		Long: `Take another author's policy, defaults or export rules out of force in every member. This
-also ends a residency rule in it. Without --yes, the command only says what would end,
-and exits with 1.`,
+		Long: `Delete a policy, the default routing rules (defaults) or the limits on who may export
+(exporters) that another author has published. An author is a cluster that may change the
+federation. Every member stops applying them, including any residency rule. Without
+--yes, the command only says what would end, and exits with 1.`,
 		Example: "  causewayctl policy delete shop/checkout --context eu-west --yes",
 	}, func(ctx context.Context, a amend.Author, t policyadopt.Target) error {
 		return policyadopt.Delete(ctx, a, t, yes)

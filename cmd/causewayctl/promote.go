@@ -25,8 +25,8 @@ cluster starts serving when the old one has confirmed that, or when the old one'
 promotion continues, and you can run the same command to watch it again.
 
 While the old cluster is still serving, the new cluster's gateways run a preflight check:
-they run the export's health check or, if it has none, connect to its pods. If that fails,
-the old cluster keeps serving.
+they run the export's health check or, if it has none, connect to its pods. If the new
+cluster fails that check and the old one passes it, the promotion is refused.
 
 If the export has a primary check, the new cluster starts serving only when a pod passes
 it, so promote the database while the command waits. Without one, use --pause, which stops
@@ -52,9 +52,9 @@ author (a cluster that may change the federation), which then adopts the policy.
 	}
 	p := cmd.Flags()
 	p.StringVar(&r.To, "to", "", "the cluster that is to serve")
-	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster is fenced, before the new one starts serving")
-	p.BoolVar(&r.Adopt, "adopt", false, "adopt another author's policy, although that author is not known to be down")
-	p.BoolVar(&r.SkipDial, "skip-dial", false, "fence the serving cluster even if the new one does not answer, fails its health check, or fails the services that would move there with this one")
+	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster has stopped serving, before the new one starts")
+	p.BoolVar(&r.Adopt, "adopt", false, "move the policy to this cluster, although the cluster that published it is not known to be down")
+	p.BoolVar(&r.SkipDial, "skip-dial", false, "promote even if the pods of the new cluster do not answer or fail their health check, or if services that would move there with this one fail their preflight check")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }
@@ -64,11 +64,11 @@ func unfenceCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "unfence NAMESPACE/SERVICE",
 		Short: "Let every exporting cluster serve a service that had one active cluster",
-		Long: `Let all exporting clusters serve a service that had one active cluster. The other clusters
-stay fenced when the RoutingPolicy is deleted or loses spec.active, so that an accidental
-deletion, such as a GitOps prune, cannot make an old primary serve again. This command
-lifts that fence. Before you run it, unexport the service from every cluster that must not
-serve it.
+		Long: `Let all exporting clusters serve a service that had one active cluster. The other
+clusters stay fenced (their gateways refuse its calls) when the RoutingPolicy is deleted
+or loses spec.active, so that an accidental deletion, such as a GitOps prune, cannot make
+an old primary serve again. This command lifts that fence. Before you run it, unexport
+the service from every cluster that must not serve it.
 
 The command refuses while a RoutingPolicy still sets spec.active for the service. Set
 --context to any author (a cluster that may change the federation).`,

@@ -28,7 +28,8 @@ func statusCommand(f *flags) *cobra.Command {
 		Long: `Show the federation as one cluster sees it: its connection to the policy store, the
 other clusters, the links between regions, its own gateways, and where each imported
 service is routed. During a network fault the views differ, so query more than one cluster.
-With --namespace it shows only that namespace's services, and what concerns all services.
+With --namespace it leaves out the services of other namespaces, and the tables of
+clusters, links and gateways.
 
   VERDICT  status of another cluster as this one sees it; FOR is how long it has had it
   SEEN     how long ago the latest evidence for that status arrived

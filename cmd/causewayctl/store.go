@@ -32,10 +32,11 @@ func storeCommand(f *flags) *cobra.Command {
 		Use:   "store",
 		Short: "Administer the policy store: users, status, backups and members",
 		Long: `Administer the policy store, the etcd cluster that holds the federation's policies,
-exports and membership. These commands connect to it as its root user.
+exports and membership. Most of these commands connect to it as its root user.
 
-For the built-in store, give an author's --context and no --endpoints. The root user's
-certificate is then read from that cluster, and kept in memory only.
+For the built-in store, leave out --endpoints, and set --context to an author (a cluster
+that may change the federation). The root user's certificate is then read from that
+cluster, and kept in memory only.
 
 For a store of your own, give --endpoints. The commands then read store-ca.crt,
 store-root.crt and store-root.key from the directory --certs, which "causewayctl store

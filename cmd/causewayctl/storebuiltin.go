@@ -76,16 +76,17 @@ func storeGrowCommand(s *storeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "grow CONTEXT CONTEXT",
 		Short: "Spread the built-in store and the authors over three regions",
-		Long: `Grow the built-in policy store to three etcd members, so that the federation survives the
-loss of any region. The clusters that run them become authors, which may change the
+		Long: `Grow the built-in policy store to three etcd members, so that the store survives the loss
+of any one region. The clusters that run them become authors, which may change the
 federation. Set --context to an existing author. The arguments are the contexts of two
 more clusters of the federation, whose gateways other clusters can reach. Run the command
 again to replace an etcd member that was lost or removed.
 
 The command checks all three clusters, changes their chart values, and waits for the
-operators. The gateways of a cluster that gets a member restart one at a time. The new members vote
-only once both run and have caught up, so the store stays available. All clusters learn
-the new addresses by themselves. If the command is interrupted, run it again.`,
+operators. The gateways of a cluster that gets a member restart one at a time. The new
+members vote only once both run and have caught up, so the store stays available. All
+clusters learn the new addresses by themselves. If the command is interrupted, run it
+again.`,
 		Example: "  causewayctl store grow --context us-east us-west eu-west\n  causewayctl store grow --context us-east us-west eu-west --storage-class us-west=gp3,eu-west=managed-csi",
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {

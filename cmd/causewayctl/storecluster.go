@@ -19,11 +19,11 @@ func storeAddClusterCommand(s *storeFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "add-cluster NAME --federation NAME",
 		Short: "Create a cluster's user, role and client certificate for the store",
-		Long: `Create the store user NAME, which authenticates with a client certificate. Its role can
-read the federation's keys, and write only the cluster's own registration, exports and
-member status, and the shared counter that orders policies. --author and --coordinator
-grant more. Run the command again to renew the certificate or to change the permissions:
-those that you do not ask for again are revoked.
+		Long: `In a store of your own, create the user NAME, which authenticates with a client
+certificate. Its role can read the federation's keys, and write only the cluster's own
+registration, exports and member status, and the shared counter that orders policies.
+--author and --coordinator grant more. Run the command again to renew the certificate or
+to change the permissions: those that you do not ask for again are revoked.
 
 The certificate is signed with store-ca.key in --certs, and written to the subdirectory
 NAME. With -o secret it is printed as a Secret instead. To use your own certificate,

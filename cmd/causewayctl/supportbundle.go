@@ -28,11 +28,13 @@ func supportBundleCommand(f *flags) *cobra.Command {
 		Short: "Collect one cluster's objects, events, logs and metrics into an archive, without secrets",
 		Long: `Write a tar.gz with what someone needs to diagnose this cluster: Causeway's objects,
 events, the ends of its logs, the status and metrics of operators and gateways, and the
-result of causewayctl check. FILE defaults to causeway-support-TIME.tar.gz, and must not exist.
+result of causewayctl check. FILE defaults to causeway-support-TIME.tar.gz, and must not
+exist.
 
-The archive has no Secret, and the values of environment variables and annotations are
-redacted. It does have names and addresses: look through it before you share it. What
-cannot be collected is listed in errors.txt, and does not fail the command.`,
+The archive has no Secret. The values of environment variables and annotations are
+redacted, except Causeway's own annotations, GOMEMLIMIT, GOMAXPROCS and GOGC. The archive
+does have names and addresses: look through it before you share it. What cannot be
+collected is listed in errors.txt, and does not fail the command.`,
 		Example: `  causewayctl support-bundle --context eu-west
   causewayctl support-bundle eu-west.tar.gz --context eu-west --log-lines 500`,
 		Args: cobra.MaximumNArgs(1),

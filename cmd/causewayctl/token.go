@@ -49,13 +49,14 @@ func tokenCreateCommand(f *flags) *cobra.Command {
 		Long: `Print a token with which one cluster can join. Treat it like a password until it is used.
 This cluster keeps only its hash, so it cannot be shown again.
 
-The token fixes the new cluster's name, region and jurisdiction. Residency rules in every
-member then use that location.
+The token fixes the new cluster's name, region and jurisdiction. Residency rules then use
+that location, unless a member overrides it in its spec.authority.
 
-With --replace, the new cluster takes the name of a cluster that is lost or shut down, and
-by default its location. When the token is redeemed, all members stop trusting the old
-cluster, and the built-in store refuses its keys. Rules that name the cluster apply to the
-new one. If it was an author, so is the new one, and its policies stay in force.`,
+With --replace, the new cluster takes the name of a cluster that is lost or shut down,
+and by default its location. When the token is redeemed, all members stop trusting the
+old cluster, and the built-in store refuses its keys. Rules that name the cluster apply
+to the new one. If the old cluster was an author (a cluster that may change the
+federation), so is the new one, and its policies stay in force.`,
 		Example: `  causewayctl token create --context us-east --cluster eu-west >token
   causewayctl token create --cluster frankfurt --region eu-central-1 --jurisdiction EU --ttl 1h
   causewayctl token create --context us-west --replace us-east >token`,
@@ -99,8 +100,8 @@ new one. If it was an author, so is the new one, and its policies stay in force.
 	}
 	cmd.Flags().StringVar(&cluster, "cluster", "", "name of the new cluster, a DNS label")
 	cmd.Flags().StringVar(&replace, "replace", "", "name of a lost cluster that the new one replaces, in place of --cluster")
-	cmd.Flags().StringVar(&region, "region", "", "region of the new cluster (default: its name)")
-	cmd.Flags().StringVar(&jurisdiction, "jurisdiction", "", "legal area of the new cluster, for example EU (default: none, which fails every rule on jurisdictions)")
+	cmd.Flags().StringVar(&region, "region", "", "region of the new cluster (default: its name, or with --replace the old cluster's region)")
+	cmd.Flags().StringVar(&jurisdiction, "jurisdiction", "", "legal area of the new cluster, for example EU; with --replace, the old cluster's unless you give one (default: none, which fails every rule on jurisdictions)")
 	cmd.Flags().DurationVar(&lifetime, "ttl", jointoken.DefaultLifetime, "how long the token is valid, at most 24h")
 	return cmd
 }
@@ -164,8 +165,9 @@ func tokenRevokeCommand(f *flags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke ID",
 		Short: "Make a token unusable",
-		Long: `Make a token unusable. If it has been redeemed and its cluster has not registered yet, the
-admission is withdrawn too. The command does not remove a cluster that has joined.`,
+		Long: `Make a token unusable. If a cluster has used the token but has not yet registered in the
+policy store, its permission to join is withdrawn too. The command does not remove a
+cluster that has joined.`,
 		Example: "  causewayctl token revoke 3f9a1c0b7d2e45a6b8c1 --context us-east",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -50,8 +50,9 @@ func trustStatusCommand(f *flags) *cobra.Command {
 		Use:   "status",
 		Short: "Show the certificates in use, their age, and the progress of a rotation",
 		Long: `Show the certificates that this cluster depends on, the other members' roots included,
-with a warning for each that has passed 80 % of its life. Also show which members can
-follow a rotation, and what the rotation under way waits for.`,
+with a warning for each that has passed 80 % of its life. Also show which members are
+connected (LIVE) or are rotating a certificate, and what the rotation under way waits
+for.`,
 		Example: "  causewayctl trust status --context eu-west",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -121,15 +122,18 @@ func trustRotateCommand(f *flags) *cobra.Command {
   intermediate   the CA that issues them, under the same root
   root           the root of this cluster's trust domain
   store-client   this cluster's certificates at the built-in policy store
-  store-ca       the built-in store's CA and all its certificates; run it in the founder
+  store-ca       the built-in store's CA and all its certificates; run it in the
+                 federation's first cluster
 
-The operator publishes a new CA, waits until every live member has it, replaces the
-certificates, and retires the old keys. It goes on if this command ends: run the same
-command again to watch. It stops, and says why, before a step that would lock a live
-member out.
+For root and store-ca, the operator first publishes the new CA, and waits until the other
+members trust it. It then replaces the certificates and, except for store-client, retires
+the old keys. It goes on if this command ends: run the same command again to watch. It
+stops, and says why, before a step that would lock out a member that is connected to the
+policy store.
 
-A cluster that init or join has installed needs no flags. With an issuer of your own,
-give --ca, or --bundle and switch the issuer when this command tells you to.`,
+A root that init or join has created needs no flags. For a root or intermediate of your
+own, give the new CA with --ca, or switch the issuer yourself when this command tells you
+to. To switch to a new root yourself, also give --bundle.`,
 		Example: `  causewayctl trust rotate root --context eu-west
   causewayctl trust rotate intermediate --ca intermediate-root-and-key.pem
   causewayctl trust rotate root --bundle new-root.crt`,
@@ -142,7 +146,7 @@ give --ca, or --bundle and switch the issuer when this command tells you to.`,
 	p.DurationVar(&o.grace, "grace", rotator.DefaultGrace, "how long the rotation waits for open connections that use the old key before it resets them")
 	p.DurationVar(&o.timeout, "timeout", 15*time.Minute, "how long to watch; the rotation goes on afterwards")
 	p.BoolVar(&o.wait, "wait", true, "watch until the rotation has ended")
-	p.BoolVar(&o.abort, "abort", false, "cancel a rotation; certificates that it has already replaced stay")
+	p.BoolVar(&o.abort, "abort", false, "cancel a rotation in the phase Requested or Publish, or for leaf and intermediate also in Activate; certificates that it has already replaced stay")
 	return cmd
 }
 

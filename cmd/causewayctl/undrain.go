@@ -27,12 +27,12 @@ func undrainCommand(f *flags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "undrain region|cluster|zone|service NAME",
 		Short: "End a drain, so that traffic returns",
-		Long: `End a drain. Traffic returns gradually. Name the region, cluster, zone or service exactly
-as you did for "causewayctl drain". Set --context to any author (a cluster that may change
-the federation). The command also ends drains that other authors created, even if those
-authors are down. "causewayctl policy list" shows them all. The command waits until the
-drain is withdrawn from the federation. It does not remove a scheduled drain that has not
-begun: delete that Drain with kubectl.`,
+		Long: `End a drain. Traffic returns to a region or a cluster gradually. Name the region,
+cluster, zone or service exactly as you did for "causewayctl drain". Set --context to any
+author (a cluster that may change the federation). The command also ends drains that
+other authors created, even if those authors are down. "causewayctl policy list" shows
+them all. The command waits until the drain is withdrawn from the federation. It does not
+remove a scheduled drain that has not begun: delete that Drain with kubectl.`,
 		Example: "  causewayctl undrain region us-east\n  causewayctl undrain service shop/checkout --region us-east",
 		Args:    placeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -26,9 +26,11 @@ is removed from them. The built-in policy store's data and CA are kept as well, 
 
 Other members depend on this cluster if it is the only author (a cluster that may change
 the federation), or if it runs a voting member of the built-in policy store. In that case
-the command changes nothing, and tells you how to hand these roles over.
+the command changes nothing, and tells you how to hand these roles over. It also refuses
+while a bound Service reaches its own pods only through the gateways. In that case, first
+run "causewayctl unbind".
 
-The Helm chart does this by itself on "helm uninstall". Without Helm, run this command
+The Helm chart runs the same cleanup on "helm uninstall". Without Helm, run this command
 first, then "kubectl delete -k" on config/dns, config/gateway, config/operator and
 config/rbac. Do not delete config/default unless you want to lose your own objects: it
 includes the CRDs.`,
@@ -52,7 +54,7 @@ includes the CRDs.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&cfg.Force, "force", false, "uninstall although other members depend on this cluster")
+	cmd.Flags().BoolVar(&cfg.Force, "force", false, "uninstall although other members or a bound Service depend on this installation")
 	cmd.Flags().DurationVar(&cfg.Withdraw, "withdraw-timeout", 20*time.Second, "how long to wait for the operators to withdraw the cluster from the federation")
 	cmd.Flags().DurationVar(&within, "timeout", within, "time limit for the whole command")
 	return cmd

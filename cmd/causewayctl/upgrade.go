@@ -26,13 +26,14 @@ that does not become ready.
 
 The command refuses to skip a release. It lists each object whose behaviour this version
 changes, with the manifests that preserve the old behaviour, and stops until you have
-applied them or give --accept-changes. --dry-run only prints that list, also for an
-installation that is no Helm release.
+applied them or give --accept-changes. --dry-run changes nothing and prints that list,
+also for an installation that is no Helm release.
 
-A cluster keeps the chart values that were set, unless you give others; only the image
-tag follows the version. Without a change of version, the command just applies your
-values. It works for every Helm release named causeway. If Flux owns the release, the
-command changes nothing, and prints what to put into the HelmRelease.`,
+A cluster keeps the chart values that were set, unless you give others; only image.tag
+and image.digests are reset when the version changes. Without a change of version, the
+command just applies your values. It works for every Helm release named causeway. If Flux
+owns the release, the command changes nothing, and prints what to put into the
+HelmRelease.`,
 		Example: `  causewayctl upgrade us-east us-west eu-west
   causewayctl upgrade --context eu-west --set gateway.replicas=3`,
 		Args: cobra.ArbitraryArgs,
@@ -50,7 +51,7 @@ command changes nothing, and prints what to put into the HelmRelease.`,
 	}
 	i.addTimeout(cmd.Flags(), 10*time.Minute)
 	i.addChart(cmd.Flags(), &o.ChartOptions)
-	cmd.Flags().BoolVar(&o.Force, "force", false, "allow an older version, one that skips a release, another trust domain, or stopping the founder's policy store")
+	cmd.Flags().BoolVar(&o.Force, "force", false, "allow an older version, one that skips a release, another trust domain, a region or jurisdiction that causewayctl cluster locate has not set, or stopping the built-in policy store in the federation's first cluster")
 	cmd.Flags().BoolVar(&o.AcceptChanges, "accept-changes", false, "upgrade although objects will behave differently; --dry-run lists them")
 	return cmd
 }

@@ -36,8 +36,8 @@ func versionCommand(f *flags) *cobra.Command {
 		Short: "Show the version of causewayctl, and of operators and gateways",
 		Long: `Show the version of causewayctl. With --all, also query every operator and gateway in
 every context of the kubeconfig, or only in --context. Each process reports the version
-that it is running. The release is added where it is known; see CHANGELOG.md.
-Exits with 1 if any process does not answer.`,
+that it is running. If causewayctl knows which release that version belongs to, it shows
+the release number too; see CHANGELOG.md. Exits with 1 if any process does not answer.`,
 		Example: "  causewayctl version --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
