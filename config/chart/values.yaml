@@ -19,7 +19,7 @@ image:
 # Secrets for pulling the images, as `- name: my-secret`.
 imagePullSecrets: []
 
-# Log level of all processes: debug, info, warn or error.
+# Log level of operators, gateways and the built-in policy store: debug, info, warn or error.
 logLevel: info
 # PriorityClass of operators, gateways, DNS servers and the store's member, for example system-cluster-critical. Empty: the chart creates the class `causeway-critical`, which ranks above workloads and preempts them if no node has capacity.
 priorityClassName: ""
@@ -38,14 +38,14 @@ certManager:
   check: true
 
 meshFederation:
-  # Whether the chart creates the MeshFederation. If false, all keys below from federation to identity are ignored and you write the object yourself.
+  # Whether the chart creates the MeshFederation. If false, you write the object yourself, and the keys from federation to identity do not configure it. The built-in store and gateway.expose.type Outbound need true.
   create: true
-  # Name of the object. Empty: federation.name.
+  # Name of the MeshFederation. Empty: federation.name.
   name: ""
 federation:
   # Name that all members share, a DNS label. Required.
   name: ""
-  # The addresses and root certificates of an existing federation, copied from status.reference of a member's MeshFederation. A cluster that has this value never starts a new federation. Empty: the one that causewayctl has recorded under global.causewayReference, if any.
+  # The addresses and root certificates of an existing federation, copied from status.reference of a member's MeshFederation. A cluster that has this value never starts a new federation. Empty: the reference that causewayctl has recorded under global.causewayReference, if any.
   reference: {}
   # The federation's clusters, each with `name` and `region`, and optionally `jurisdiction`, `author`, `voter`, `secretHash`, `revision`, `replace` and `removed`; see docs/reference/gitops.md#declared-members. Empty: causewayctl manages them.
   members: []
@@ -92,18 +92,18 @@ seeds: []
 # CA certificates of other trust domains, each with `trustDomain` and `pem`. A CA is trusted only for its own domain.
 trustBundles: []
 authority:
-  # Clusters whose policies, drains and admissions this cluster follows, overriding the signed list of authors that `causewayctl authors` publishes. Empty: that signed list, or else the authors in the join token, or else all members.
+  # The authors: the clusters from which this cluster accepts policies, drains and new members. This list overrides the signed list that `causewayctl authors` publishes, unless the federation's first cluster names only itself. Empty: that signed list, or else the authors in the join token, or else all members.
   authors: []
-  # Location of each cluster, with `cluster`, `region` and `jurisdiction`. Use the same list in every member. An entry overrides the location with which the cluster was admitted. A cluster that has neither fails every residency rule.
+  # Location of each cluster, with `cluster`, `region` and `jurisdiction`. Use the same list in every member. An entry overrides the location from the cluster's join token or from `causewayctl cluster locate`. A cluster without any location fails every residency rule.
   locations: []
-# Limits which clusters may export from a namespace, as entries `{namespace, clusters}`. Set it in an author (a cluster that may change the federation); see docs/reference/access.md. Empty: every member may export from every namespace.
+# Limits which clusters may export from a namespace, as entries `{namespace, clusters}`. Set it in an author (a cluster that may change the federation); see docs/reference/access.md. A namespace that no author limits is open to every member.
 exporters: []
-# Routing rules for services without a RoutingPolicy. It takes the fields of a RoutingPolicy's spec, except targets and rollout; see docs/reference/policies.md.
+# Routing rules, in all members, for services without a RoutingPolicy. A residency rule here applies to every service. It takes most fields of a RoutingPolicy's spec; docs/reference/crds.md lists them.
 defaults: {}
 identity:
   # Lifetime of certificates, 1h to 2160h.
   duration: 24h
-  # How long before expiry certificates are renewed, and so how long cert-manager may be down. Must be shorter than duration. For example, 96h with a duration of 168h lets cert-manager be down for a long weekend.
+  # How long before expiry certificates are renewed, and so how long cert-manager may be down. At least 5m, and shorter than duration. For example, 96h with a duration of 168h lets cert-manager be down for a long weekend.
   renewBefore: 8h
   # Common name of the certificates, for issuers that require one, such as Vault. At most 64 characters. Empty: none.
   commonName: ""
@@ -113,7 +113,7 @@ operator:
   replicas: 2
   # Extra flags for causeway-operator; see docs/reference/flags.md.
   extraArgs: []
-  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory.
+  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory, if that is a whole number of Ki, Mi or Gi.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 256Mi}
@@ -146,7 +146,7 @@ gateway:
   expose:
     # How other clusters reach the gateways: LoadBalancer or NodePort (a Service per replica), HostPort (the node's own port; the namespace must not enforce the Pod Security levels baseline or restricted), None (flat pod network: the pod's IP), Outbound (not at all: this cluster only dials out, and is called over its own tunnels).
     type: LoadBalancer
-    # Port of the per-replica Services of type LoadBalancer and NodePort.
+    # Port of the per-replica Services of type LoadBalancer and NodePort. With expose.shared, the first replica's port.
     port: 15443
     # NodePort only: fixed node ports, one for each replica in order. Empty: Kubernetes chooses.
     nodePorts: []
@@ -154,15 +154,15 @@ gateway:
     hostPort: 15443
     # Addresses to advertise instead of the discovered ones: `host` or `host:port`, one for each replica in order. The default port is the node port, host port or load balancer port, or else 15443.
     addresses: []
-    # Annotations of the per-replica Services, for example for the cloud's load balancer.
+    # Annotations of the per-replica Services, or of the one Service with expose.shared, for example for the cloud's load balancer.
     annotations: {}
-    # Further annotations for each replica's Service, one map for each replica in order, for example for static addresses. They override annotations.
+    # Further annotations for each replica's Service, one map for each replica in order, for example for static addresses. They override expose.annotations.
     replicaAnnotations: []
     # LoadBalancer only: one load balancer for all replicas, which gives each replica its own port, counting up from expose.port. It usually hides source addresses. Changing this changes the gateways' addresses.
     shared: false
     # CIDRs from which gateways accept a PROXY protocol header (version 1 or 2), at most 64: those of a load balancer that sends one. Empty: none.
     proxyProtocolFrom: []
-    # IP family policy of the Services: SingleStack, PreferDualStack or RequireDualStack. Empty: PreferDualStack for NodePort, and SingleStack for LoadBalancer, which some clouds replace on a change.
+    # IP family policy of the Services: SingleStack, PreferDualStack or RequireDualStack. Empty: PreferDualStack for NodePort, and SingleStack for LoadBalancer, because some clouds replace a load balancer when this setting changes.
     ipFamilyPolicy: ""
     # LoadBalancer only: class of the load balancer. Empty: the cluster's default.
     loadBalancerClass: ""
@@ -187,7 +187,7 @@ gateway:
   minReadySeconds: 5
   # Extra flags for causeway-gateway; see docs/reference/flags.md.
   extraArgs: []
-  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory.
+  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory, if that is a whole number of Ki, Mi or Gi.
   resources:
     requests: {cpu: 100m, memory: 64Mi}
     limits: {memory: 512Mi}
@@ -202,9 +202,9 @@ gateway:
   # Affinity of the pods. The chart also spreads them over nodes and zones.
   affinity: {}
   podDisruptionBudget:
-    # Replicas that must stay available during a voluntary disruption. With one replica, set 0, or node drains block. With several replicas, the value 1 makes the chart use maxUnavailable instead.
+    # Replicas that must stay available during a voluntary disruption. With one replica, set 0, or node drains block. With several replicas or with autoscaling, the value 1 makes the chart follow maxUnavailable instead.
     minAvailable: 1
-    # Replicas that may be evicted at once, as a number or a percentage. It counts only while minAvailable is 1.
+    # Replicas that may be evicted at once, as a number or a percentage. It counts only while minAvailable is 1, and there are several replicas or autoscaling is on.
     maxUnavailable: 1
 
 proxy:
@@ -216,7 +216,7 @@ proxy:
   noProxy: []
 
 store:
-  # Whether this cluster runs a member of the built-in policy store; see docs/reference/policy-store.md. Its data and CA survive an uninstall.
+  # Whether this cluster runs a member of the built-in policy store; see docs/reference/policy-store.md. This cluster's entry in federation.members overrides it if the entry sets `voter`, or a `revision` above 1. Its data and CA survive an uninstall.
   enabled: false
   # StorageClass of the member's volume. Cannot be changed later. Empty: the cluster's default.
   storageClass: ""
@@ -226,7 +226,7 @@ store:
   join: false
   # Only in the federation's first cluster: the other clusters that run a member of the built-in store, at most 4. `causewayctl store grow` sets it. Removing a name does not remove a voting member.
   members: []
-  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory.
+  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory, if that is a whole number of Ki, Mi or Gi.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1Gi}
@@ -241,7 +241,7 @@ store:
   # Affinity of the pod.
   affinity: {}
   podDisruptionBudget:
-    # Whether to block the eviction of this cluster's voting member if the store would lose its quorum and some service has an active cluster (spec.active). With false, the node can be drained, and such services may stop until the member is back.
+    # Whether to block the eviction of this cluster's voting member if the store would lose its quorum and a RoutingPolicy lets only one cluster serve a service (spec.active). With false, the node can be drained, and such services may stop until the member is back.
     enabled: true
 
 dns:
@@ -255,7 +255,7 @@ dns:
   ttlSeconds: 1
   # Fixed address of the Service causeway-dns, for a forwarding rule that you manage yourself. Cannot be changed later. Empty: Kubernetes chooses.
   clusterIP: ""
-  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory.
+  # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory, if that is a whole number of Ki, Mi or Gi.
   resources:
     requests: {cpu: 50m, memory: 64Mi}
     limits: {memory: 170Mi}
@@ -274,30 +274,30 @@ dns:
     minAvailable: 1
 
 drills:
-  # Methods that BlackHole and Loss drills may use in this cluster: any of `SocketFilter`, `MinTTL` and `HeldBytes`, or `[None]`. If none works, such drills are refused. See docs/reference/drills.md. Empty: all.
+  # Methods by which failover drills with the fault BlackHole or Loss may drop traffic in this cluster: any of `SocketFilter`, `MinTTL` and `HeldBytes`, or `[None]`. If none works, such drills are refused. See docs/reference/drills.md. Empty: all.
   faultMeans: []
 
 admin:
-  # Whether operators and gateways serve only health and metrics on their pods' addresses. Their JSON routes then need a port-forward, so that RBAC decides who reads them; causewayctl makes one by itself. Turn it off under a sandboxed runtime such as gVisor, whose port-forward does not reach loopback.
+  # Whether operators and gateways serve only health and metrics on their pods' addresses. Their JSON API then needs a port-forward, so that RBAC decides who reads it; causewayctl makes one by itself. Set false under a sandboxed runtime such as gVisor, whose port-forward does not reach loopback.
   loopbackOnly: true
 
 networkPolicy:
   # Whether to restrict who may connect to operators, gateways and DNS servers. Needs a network plugin that enforces NetworkPolicy.
   enabled: true
-  # Whether the policies also let Causeway's pods connect to any address, so that they work under a default-deny policy. Set false if you restrict their egress yourself; see docs/reference/networks.md.
+  # Whether the NetworkPolicies also let Causeway's pods connect to any address, so that they work under a default-deny policy. Set false if you restrict their egress yourself; see docs/reference/networks.md.
   egress: true
-  # NetworkPolicy peers that may use the gateways' egress ports, that is, imported services. Default: every pod of this cluster. An empty list is refused; see docs/reference/gitops.md for how to admit nobody, or any address.
+  # NetworkPolicy peers that may call imported services, through the gateways' egress ports (20000 to 29999). Default: every pod of this cluster. An empty list is refused; see docs/reference/gitops.md for how to admit nobody, or any address.
   clientFrom:
     - namespaceSelector: {}
-  # NetworkPolicy peers that may read the admin ports (health, metrics, status; plain HTTP, read only). Empty: all, because causewayctl connects through the API server, which no pod selector matches.
+  # NetworkPolicy peers, such as your Prometheus, that may read the admin ports of operators, gateways and DNS servers (plain HTTP, read only). With admin.loopbackOnly, these ports serve them only health and metrics. causewayctl needs no entry, because it can use a port-forward. Empty: all.
   adminFrom: []
-  # With adminFrom, whether clientFrom is limited to the egress ports by a port range. Set false if your network plugin ignores endPort (Cilium before 1.16); clientFrom can then reach the gateways' admin port too. Without adminFrom no range is used.
+  # With adminFrom, whether clientFrom is limited to the gateways' ports 20000 to 29999 by a port range. Set false if your network plugin ignores endPort (Cilium before 1.16); clientFrom can then reach the gateways' admin port too. Without adminFrom no range is used.
   portRanges: true
   # NetworkPolicy peers that may query the DNS servers, besides the operators. Empty: all, because the cluster's DNS may ask from a node's address.
   dnsFrom: []
 
 podMonitor:
-  # Whether to create PodMonitors for the Prometheus operator. Every series gets the label observer with cluster.name.
+  # Whether to create PodMonitors for the Prometheus operator. Every series gets the label `observer`, whose value is cluster.name.
   enabled: false
   # How often metrics are read.
   interval: 30s
@@ -349,11 +349,11 @@ hooks:
   acceptChangesSince: ""
   # Whether `helm upgrade` first updates Causeway's CRDs. Helm itself never does.
   crds: true
-  # Whether install and upgrade also update MCS CRDs that do not serve both v1beta1 and v1alpha1. Their objects are kept. Off by default, because other software may own these CRDs.
+  # Whether install and upgrade also update Multi-Cluster Services (MCS) CRDs that do not serve both v1beta1 and v1alpha1. Their objects are kept. Off by default, because other software may own these CRDs.
   upgradeMCS: false
-  # Whether an uninstall first leaves the federation and removes derived objects, finalizers and the forwarding of clusterset.local.
+  # Whether an uninstall first leaves the federation and removes the objects that the operator created, its finalizers, and the DNS forwarding rule for clusterset.local.
   cleanup: true
-  # Further annotations of the hooks' objects. Those of helm.sh are refused.
+  # Further annotations of the objects of the chart's Helm hooks. Keys under helm.sh are refused.
   annotations: {}
   # Further labels of the hooks' pods.
   podLabels: {}
