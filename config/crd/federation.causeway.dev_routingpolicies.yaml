@@ -1570,7 +1570,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 10
+        title: schema 11
         type: object
     served: true
     storage: true

@@ -29,7 +29,7 @@ spec:
         app.kubernetes.io/managed-by: kustomize
       annotations:
         # The number in the CRDs' titles. By it, the upgrade check recognizes the installed release.
-        federation.causeway.dev/schema: "10"
+        federation.causeway.dev/schema: "11"
     spec:
       serviceAccountName: causeway-operator
       terminationGracePeriodSeconds: 30

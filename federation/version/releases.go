@@ -25,6 +25,7 @@ func Releases() []Release {
 		{"e072c7da33c6e2db4770f8a6098201cc1f4bd038", "0.7.0", 7},
 		{"ac1588cf0680849c88fd78deae5667ddea47d73c", "0.8.0", 8},
 		{"a6c3fe836f7a6f703660c77b1ebb3cd3f1eb0287", "0.9.0", 9},
+		{"9a3a501e8b3215a0fcb279a229ac307c792b735e", "0.10.0", 10},
 	}
 }
 

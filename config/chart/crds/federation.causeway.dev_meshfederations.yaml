@@ -1877,7 +1877,7 @@ spec:
             type: object
         required:
         - spec
-        title: schema 10
+        title: schema 11
         type: object
         x-kubernetes-validations:
         - message: 'spec.members needs status.reference, which this cluster does not

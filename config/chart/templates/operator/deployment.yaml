@@ -24,7 +24,7 @@ spec:
         {{- end }}
       annotations:
         # The number in the CRDs' titles. By it, the upgrade check recognizes the installed release.
-        federation.causeway.dev/schema: "10"
+        federation.causeway.dev/schema: "11"
         {{- with .Values.operator.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
