@@ -5,7 +5,7 @@ type: application
 # Both are stamped by `make release`; "dev" is what `make images` tags without a version.
 version: 0.0.0-dev
 appVersion: dev
-kubeVersion: ">=1.29.0-0"
+kubeVersion: ">=1.30.0-0"
 home: https://github.com/causeway-mesh/causeway
 sources:
   - https://github.com/causeway-mesh/causeway

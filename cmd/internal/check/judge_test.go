@@ -157,7 +157,7 @@ func TestEachFaultHasExactlyItsFindings(t *testing.T) {
 		want  []string
 	}{
 		"none":            {func(*Facts) {}, nil},
-		"old Kubernetes":  {func(f *Facts) { f.Kubernetes = "v1.28.9" }, []string{"failed kubernetes-version"}},
+		"old Kubernetes":  {func(f *Facts) { f.Kubernetes = "v1.29.9" }, []string{"failed kubernetes-version"}},
 		"old MCS CRDs":    {func(f *Facts) { f.Kinds.Value.Outdated = []string{"serviceimports"} }, []string{"failed crds*--upgrade-mcs"}},
 		"no cert-manager": {func(f *Facts) { f.CertManager.Value = false }, []string{"failed cert-manager"}},
 		"one pod unready": {

@@ -11,10 +11,8 @@ func checkKubernetesVersion(j judge) Result {
 	switch {
 	case err != nil:
 		return kubernetesVersion.skip("the API server's version %q is not understood", j.Kubernetes).fix("Make sure that it is 1.30 or newer.")
-	case v.LessThan(version.MajorMinor(1, 29)):
-		return kubernetesVersion.fail("Kubernetes %s is too old", j.Kubernetes).fix("Upgrade the cluster to 1.30 or newer.")
-	case v.LessThan(version.MajorMinor(1, 30)): // the chart installs on it
-		return kubernetesVersion.warn("Kubernetes %s lacks the admission policies that Causeway uses", j.Kubernetes).fix("Upgrade the cluster to 1.30 or newer.")
+	case v.LessThan(version.MajorMinor(1, 30)):
+		return kubernetesVersion.fail("Kubernetes %s lacks the admission policies that Causeway uses", j.Kubernetes).fix("Upgrade the cluster to 1.30 or newer.")
 	}
 	return kubernetesVersion.ok("Kubernetes %s is supported", j.Kubernetes)
 }

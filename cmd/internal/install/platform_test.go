@@ -1,6 +1,8 @@
 package install_test
 
 import (
+	"io"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -8,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
@@ -75,3 +78,28 @@ func TestTheWaitFollowsTheValues(t *testing.T) {
 		}
 	}
 }
+
+// No API server of that version is at hand, so a proxy changes the version of this one.
+func TestInitRefusesKubernetesWithoutAdmissionPolicies(t *testing.T) {
+	c := usable(t)
+	config := rest.CopyConfig(server.Config)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper {
+		return roundTripper(func(request *http.Request) (*http.Response, error) {
+			response, err := next.RoundTrip(request)
+			if err == nil && request.URL.Path == "/version" {
+				_ = response.Body.Close()
+				response.Body = io.NopCloser(strings.NewReader(`{"major": "1", "minor": "29", "gitVersion": "v1.29.15"}`))
+			}
+			return response, err
+		})
+	})
+	run, err := install.New(config, "dev", t.Logf)
+	c.must(err)
+	_, err = c.initWith(nil)(run)
+	c.wantError(err, "nothing was changed", ">=1.30.0", "v1.29.15")
+	c.wantNothingLeft()
+}
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return f(request) }

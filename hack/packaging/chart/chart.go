@@ -25,7 +25,7 @@ type Options struct {
 	Namespace string
 	// Service is what app.kubernetes.io/managed-by says. Default "Helm".
 	Service string
-	// Kubernetes is the API server's version. Default v1.29.0, the oldest supported.
+	// Kubernetes is the API server's version. Default v1.30.0, the oldest supported.
 	Kubernetes string
 	// APIs that the API server is said to know beside Helm's default set.
 	APIs []string
@@ -80,7 +80,7 @@ func Objects(rendered map[string]string) string {
 }
 
 func (o Options) capabilities() (*chartutil.Capabilities, error) {
-	version, err := chartutil.ParseKubeVersion(or(o.Kubernetes, "v1.29.0"))
+	version, err := chartutil.ParseKubeVersion(or(o.Kubernetes, "v1.30.0"))
 	if err != nil {
 		return nil, fmt.Errorf("kubernetes version %q: %w", o.Kubernetes, err)
 	}

@@ -155,7 +155,7 @@ func TestEveryVariantRendersToKnownFieldsOnly(t *testing.T) {
 }
 
 func TestLintFindsNothing(t *testing.T) {
-	version := &chartutil.KubeVersion{Version: "v1.29.0", Major: "1", Minor: "29"}
+	version := &chartutil.KubeVersion{Version: "v1.30.0", Major: "1", Minor: "30"}
 	for name, text := range variants {
 		all := values(t, required, text, `certManager: {check: false}`)
 		for _, m := range lint.AllWithKubeVersion(dir, all, chart.Namespace, version).Messages {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"helm.sh/helm/v3/pkg/chartutil"
+
 	"github.com/causeway-mesh/causeway/hack/packaging/chart"
 )
 
@@ -116,9 +118,11 @@ func TestOwnMeshFederationNeedsOnlyTheImages(t *testing.T) {
 	}
 }
 
+// The chart has ValidatingAdmissionPolicies of admissionregistration.k8s.io/v1, which Kubernetes serves from 1.30 on.
 func TestOldKubernetesIsRefused(t *testing.T) {
-	constraint := load(t).Metadata.KubeVersion
-	if constraint != ">=1.29.0-0" {
-		t.Errorf("kubeVersion %q: validation of CRDs by CEL is stable from 1.29 on", constraint)
+	for version, want := range map[string]bool{"v1.29.15": false, "v1.29.8-eks-a737599": false, "v1.30.0": true, "v1.30.0-gke.1167000": true} {
+		if got := chartutil.IsCompatibleRange(load(t).Metadata.KubeVersion, version); got != want {
+			t.Errorf("Helm installs the chart on %s: %t, want %t", version, got, want)
+		}
 	}
 }
