@@ -189,7 +189,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: cleanup
-          image: causeway/causeway-operator:dev
+          image: causeway.invalid/causeway-operator:dev
           imagePullPolicy: IfNotPresent
           args: [cleanup]
           terminationMessagePolicy: FallbackToLogsOnError

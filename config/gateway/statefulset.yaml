@@ -67,7 +67,7 @@ spec:
               app.kubernetes.io/name: causeway-gateway
       containers:
         - name: gateway
-          image: causeway/causeway-gateway:dev
+          image: causeway.invalid/causeway-gateway:dev
           imagePullPolicy: IfNotPresent
           args:
             - --listen=:15443

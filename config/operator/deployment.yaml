@@ -66,7 +66,7 @@ spec:
               app.kubernetes.io/name: causeway-operator
       containers:
         - name: operator
-          image: causeway/causeway-operator:dev
+          image: causeway.invalid/causeway-operator:dev
           imagePullPolicy: IfNotPresent
           args:
             - --feed-address=:15010

@@ -7,7 +7,7 @@
 #     - name: causeway-store
 #       behavior: merge
 #       literals: [NAME=store-2, HOST=store-2.example.org, JOIN=true, "INITIAL_CLUSTER=store-1=https://…"]
-#   images: [{name: causeway/causeway-operator, newName: …, newTag: …}]
+#   images: [{name: causeway.invalid/causeway-operator, newName: …, newTag: …}]
 #
 # docs/reference/policy-store.md has every step: the Secret with the certificates, users, and how it grows.
 apiVersion: kustomize.config.k8s.io/v1beta1
@@ -33,7 +33,3 @@ labels:
       app.kubernetes.io/part-of: causeway
     includeSelectors: true
     includeTemplates: true
-# There is no public registry, and no image has this digest. Give yours as newName and newTag in an overlay, or here in place of the digest.
-images:
-  - name: causeway/causeway-operator
-    digest: sha256:0000000000000000000000000000000000000000000000000000000000000000

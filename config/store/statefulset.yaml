@@ -22,7 +22,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: store
-          image: causeway/causeway-operator
+          image: causeway.invalid/causeway-operator
           args:
             - store
             - --name=$(NAME)

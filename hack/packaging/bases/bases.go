@@ -26,10 +26,13 @@ type base struct {
 	hooks     bool // Helm's annotations are taken out
 }
 
-// plain are the values of the bases: everything but the MeshFederation. Overlays replace the images by these names.
+// Repository begins the names of the bases' images, which an overlay replaces. No registry can ever have this host.
+const Repository = "causeway.invalid"
+
+// plain are the values of the bases: everything but the MeshFederation.
 func plain(extra map[string]any) map[string]any {
 	out := map[string]any{"meshFederation": map[string]any{"create": false}, "certManager": map[string]any{"check": false}}
-	out["image"] = map[string]any{"repository": "causeway"}
+	out["image"] = map[string]any{"repository": Repository}
 	maps.Copy(out, extra)
 	return out
 }

@@ -56,8 +56,8 @@ func useLoadedImages(path, version string) error {
 	if err := k.Unmarshal(data); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	for i := range k.Images {
-		k.Images[i].NewTag, k.Images[i].Digest = version, ""
+	for _, name := range []string{"causeway-operator", "causeway-gateway"} {
+		k.Images = append(k.Images, types.Image{Name: bases.Repository + "/" + name, NewName: "causeway/" + name, NewTag: version})
 	}
 	k.Patches = append(k.Patches, types.Patch{
 		Target: &types.Selector{ResId: resid.ResId{Group: "apps", Name: "causeway-(operator|gateway)"}},

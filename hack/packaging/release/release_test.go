@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -73,12 +74,12 @@ func fromChart(t *testing.T, gateway map[string]any) objects {
 		t.Fatal(err)
 	}
 	values := map[string]any{"meshFederation": map[string]any{"create": false}, "gateway": gateway}
-	values["image"] = map[string]any{"repository": "causeway", "tag": "TAG"}
+	values["image"] = map[string]any{"repository": "causeway.invalid"}
 	files, err := chart.Render(c, values, chart.Options{APIs: []string{"cert-manager.io/v1"}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	out := parse(t, strings.ReplaceAll(chart.Objects(files), ":TAG", "@sha256:"+strings.Repeat("0", 64))) // the bases name no image that exists
+	out := parse(t, chart.Objects(files))
 	for _, crd := range c.CRDObjects() {
 		for key, o := range parse(t, string(crd.File.Data)) {
 			out[key] = o
@@ -103,6 +104,25 @@ func TestKustomizeInstallsWhatTheChartDoes(t *testing.T) {
 		labels, _ := namespace["metadata"].(map[string]any)["labels"].(map[string]any)
 		if labels["pod-security.kubernetes.io/enforce"] != "restricted" {
 			t.Errorf("config/%s: the namespace does not enforce the restricted level", dir)
+		}
+	}
+}
+
+// An overlay that only sets a tag keeps the name, so the name itself must belong to nobody.
+func TestNoBaseNamesAnImageThatARegistryCouldHave(t *testing.T) {
+	for _, dir := range []string{"default", "overlays/nodeport", "operator", "gateway", "cleanup", "store"} {
+		data, err := release.Kustomize(config, dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		images := regexp.MustCompile(`image: (.*/causeway-.*)`).FindAllSubmatch(data, -1)
+		if len(images) == 0 {
+			t.Errorf("config/%s has no image of Causeway", dir)
+		}
+		for _, image := range images {
+			if host, _, _ := strings.Cut(string(image[1]), "/"); !strings.HasSuffix(host, ".invalid") {
+				t.Errorf("config/%s has the image %s", dir, image[1])
+			}
 		}
 	}
 }
