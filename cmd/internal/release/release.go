@@ -28,7 +28,13 @@ const (
 	Namespace = api.SystemNamespace
 	// maxHistory is how many revisions are kept; it is helm's default.
 	maxHistory = 10
+	// ownCapability tells the chart that this package upgrades it, which is always on the client.
+	ownCapability = api.GroupName + "/causewayctl"
 )
+
+// The helm command must own what this package writes, or a server-side apply of Helm 4 would conflict with every field.
+// Helm's library has only this variable for that.
+func init() { kube.ManagedFieldsManager = "helm" }
 
 // ErrNotInstalled is returned for a cluster without the release.
 var ErrNotInstalled = errors.New("this cluster has no Helm release " + Name + " in namespace " + Namespace)
