@@ -20,7 +20,8 @@ func checkUpgradeCommand() *cobra.Command {
 		Use:   "check-upgrade",
 		Short: "Fail if an upgrade to this version skips a release, or changes how an object behaves",
 		Long: `Fail if an upgrade to this version skips a release, or changes how an object behaves. It
-lists each such object, with the manifests that keep its behaviour, and changes nothing.
+lists each such object, with what to do about it. It also fails if --values would change
+the volume of the built-in policy store. The command changes nothing.
 The Helm chart runs this before an upgrade; causewayctl upgrade runs the same check.`,
 		Example: "  causeway-operator check-upgrade --kubeconfig ~/.kube/config",
 		Args:    cobra.NoArgs,
@@ -35,6 +36,9 @@ The Helm chart runs this before an upgrade; causewayctl upgrade runs the same ch
 			if err != nil {
 				return err
 			}
+			if err := upgrade.CheckStore(ctx, c, namespace, values); err != nil {
+				return err
+			}
 			from, err := upgrade.ReadInstalled(ctx, c, namespace)
 			if err != nil {
 				return err
@@ -46,11 +50,7 @@ The Helm chart runs this before an upgrade; causewayctl upgrade runs the same ch
 			if err := upgrade.CheckStep(from, version.Current()); err != nil {
 				return err
 			}
-			changes, err := upgrade.Find(ctx, c, from, values)
-			if err != nil {
-				return err
-			}
-			latest := version.Latest().Number
+			changes, latest := upgrade.Find(from), version.Latest().Number
 			if err := changes.Refusal(acceptedSince == latest, "set the chart value hooks.acceptChangesSince="+latest); err != nil {
 				return err
 			}
@@ -62,7 +62,7 @@ The Helm chart runs this before an upgrade; causewayctl upgrade runs the same ch
 	f.StringVar(&kubeconfig, "kubeconfig", "", "path to the cluster's kubeconfig file (default: the pod's service account)")
 	f.StringVar(&namespace, "namespace", "causeway-system", "namespace in which Causeway is installed")
 	f.StringVar(&valuesJSON, "values", "{}", "the chart values after the upgrade, as `JSON`")
-	f.StringVar(&acceptedSince, "accept-changes-since", "", "the installed `release`, to accept the listed changes of behaviour, except those with which Causeway would not start")
+	f.StringVar(&acceptedSince, "accept-changes-since", "", "the installed `release`, to accept the listed changes of behaviour")
 	f.DurationVar(&within, "timeout", within, "time limit for the whole command")
 	return cmd
 }

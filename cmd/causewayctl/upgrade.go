@@ -20,14 +20,14 @@ func upgradeCommand(f *flags) *cobra.Command {
 		Use:   "upgrade [CONTEXT...]",
 		Short: "Upgrade clusters to the version of this program, or change their chart values",
 		Long: `Upgrade the clusters of the given contexts, or that of --context, to the version of this
-program. All are checked first. They are then upgraded one at a time: the CRDs, then the
-workloads, whose pods are replaced one by one. The command stops at the first cluster
-that does not become ready.
+program. All are checked first, also by a dry run against their API servers. They are then
+upgraded one at a time: the CRDs, then the workloads, whose pods are replaced one by one.
+The command stops at the first cluster that does not become ready.
 
 The command refuses to skip a release. It lists each object whose behaviour this version
 changes, with what to do about it, and stops until you have done that. With
---accept-changes it goes on, unless a change would keep Causeway from starting. --dry-run
-changes nothing and prints that list, also for an installation that is no Helm release.
+--accept-changes it goes on. --dry-run changes nothing and prints that list, also for an
+installation that is no Helm release.
 
 A cluster keeps the chart values that were set, unless you give others; only image.tag
 and image.digests are reset when the version changes. Without a change of version, the

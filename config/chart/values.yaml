@@ -343,9 +343,9 @@ accessLog:
   sampleRatio: 0.01
 
 hooks:
-  # Whether `helm upgrade` stops, before it changes anything, if it would skip a release or the new release treats an object differently. The Job causeway-check-upgrade logs what to do.
+  # Whether `helm upgrade` stops, before it changes anything, if it would skip a release, change the volume of the built-in store, or treat an object differently. The Job causeway-check-upgrade logs what to do.
   checkUpgrade: true
-  # Set this to the installed release, such as 0.9.0, to accept the changes of behaviour that hooks.checkUpgrade lists. A change with which Causeway would not start cannot be accepted. The changes of a later upgrade must be accepted again.
+  # Set this to the installed release, such as 0.10.0, to accept the changes of behaviour that hooks.checkUpgrade lists. The changes of a later upgrade must be accepted again.
   acceptChangesSince: ""
   # Whether `helm upgrade` first updates Causeway's CRDs. Helm itself never does.
   crds: true

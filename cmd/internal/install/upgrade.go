@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 
-	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/release"
+	"github.com/causeway-mesh/causeway/controllers/setup/crds"
 	"github.com/causeway-mesh/causeway/controllers/setup/upgrade"
 )
 
@@ -41,11 +42,11 @@ func PlanUpgrade(ctx context.Context, c *Cluster, o UpgradeOptions) (*Plan, erro
 		return nil, errRemoving
 	}
 	previous.Values = previous.Pinned()
-	from, changes, err := checkUpgrade(ctx, c, previous, given, o.Force)
+	from, err := checkStep(ctx, c, o.Force)
 	if err != nil {
 		return nil, err
 	}
-	if err := changes.Refusal(o.AcceptChanges, "give --accept-changes"); err != nil && !o.DryRun {
+	if err := upgrade.Find(from).Refusal(o.AcceptChanges || o.DryRun, "give --accept-changes"); err != nil {
 		return nil, refusal(err)
 	}
 	if !o.Force {
@@ -65,64 +66,52 @@ func PlanUpgrade(ctx context.Context, c *Cluster, o UpgradeOptions) (*Plan, erro
 	if err != nil {
 		return nil, err
 	}
-	c.warnOfSoleVoter(ctx)
-	p.Takes = c.upgradeTime(ctx, p.all)
 	// Older CRDs would drop the fields of newer objects.
 	p.keepCRDs = !p.all.Bool("hooks.crds") || from.NewerThan(c.version)
+	if err := refusal(dryRun(ctx, c, p)); err != nil {
+		return nil, err
+	}
+	c.warnOfSoleVoter(ctx)
+	p.Takes = c.upgradeTime(ctx, p.all)
 	return p, nil
 }
 
 // UpgradeChanges lists what an upgrade would change. It also works for an installation that is no Helm release.
 func UpgradeChanges(ctx context.Context, c *Cluster, o UpgradeOptions) (upgrade.Changes, error) {
-	given, err := o.values()
-	if err != nil {
-		return nil, err
-	}
-	previous, err := c.installed(ctx)
-	if err != nil && !errors.Is(err, ErrUnmanaged) {
-		return nil, err
-	}
-	_, changes, err := checkUpgrade(ctx, c, previous, given, o.Force)
-	return changes, err
+	from, err := checkStep(ctx, c, o.Force)
+	return upgrade.Find(from), err
 }
 
-// checkUpgrade runs the check that the chart's hook runs too. previous is nil unless a Helm release is installed.
-func checkUpgrade(ctx context.Context, c *Cluster, previous *release.Release, given release.Values, force bool) (upgrade.Installed, upgrade.Changes, error) {
+// checkStep returns what is installed, and refuses to skip a release.
+func checkStep(ctx context.Context, c *Cluster, force bool) (upgrade.Installed, error) {
 	from, err := upgrade.ReadInstalled(ctx, c.kube, namespace)
 	if err != nil {
-		return from, nil, err
+		return from, err
 	}
 	if err := upgrade.CheckStep(from, c.version); err != nil && !force {
-		return from, nil, refusal(fmt.Errorf("%w, or give --force", err))
+		return from, refusal(fmt.Errorf("%w, or give --force", err))
 	}
-	values, err := valuesAfter(ctx, c, previous, given)
-	if err != nil {
-		return from, nil, err
-	}
-	changes, err := upgrade.Find(ctx, c.kube, from, values)
-	return from, changes, err
+	return from, nil
 }
 
-// valuesAfter returns the values that will hold after an upgrade. Without a Helm release, the gateways' arguments stand for them.
-func valuesAfter(ctx context.Context, c *Cluster, previous *release.Release, given release.Values) (upgrade.Values, error) {
-	var out upgrade.Values
-	if previous == nil {
-		out.Admin.LoopbackOnly = true // as in the kustomize bases
-		var gateways appsv1.StatefulSet
-		_, err := c.exists(ctx, client.ObjectKey{Namespace: namespace, Name: "causeway-gateway"}, &gateways)
-		for _, container := range gateways.Spec.Template.Spec.Containers {
-			out.Gateway.Args = append(out.Gateway.Args, container.Args...)
+// dryRun asks the API server whether it would accept all that an upgrade writes. The installed CRDs judge the objects.
+func dryRun(ctx context.Context, c *Cluster, p *Plan) error {
+	var values upgrade.Values
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(p.all, &values); err != nil {
+		return fmt.Errorf("reading the chart values: %w", err)
+	}
+	if err := upgrade.CheckStore(ctx, c.kube, namespace, values); err != nil || p.byFlux {
+		return err
+	}
+	if !p.keepCRDs {
+		if err := crds.DryRun(ctx, c.kube); err != nil {
+			return err
 		}
-		return out, err
+		if _, err := c.kube.RESTMapper().RESTMapping(api.GroupVersion.WithKind("MeshFederation").GroupKind()); meta.IsNoMatchError(err) {
+			return nil // the upgrade brings the deleted CRD back, and until then Helm cannot read its release
+		}
 	}
-	all, err := previous.Pinned().With(given).WithDefaults()
-	if err != nil {
-		return out, err
-	}
-	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(all, &out); err != nil {
-		return out, refusal(fmt.Errorf("reading the chart values: %w", err))
-	}
-	return out, nil
+	return c.release.DryRun(ctx, p.values)
 }
 
 // checkStaysConnected refuses values with which the other members would lose this cluster, or their policy store.

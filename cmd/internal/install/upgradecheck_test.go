@@ -1,42 +1,79 @@
 package install_test
 
 import (
+	"fmt"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
+	"github.com/causeway-mesh/causeway/cmd/internal/release"
+	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/federation/version"
 )
 
+// versions differ if Helm's revisions or the chart's objects have changed, apart from their status.
+func (c *cluster) versions() map[string]string {
+	c.Helper()
+	all := c.secrets()
+	for kind, version := range map[string]string{
+		"Deployment": "apps/v1", "StatefulSet": "apps/v1", "Service": "v1", "ServiceAccount": "v1", "HorizontalPodAutoscaler": "autoscaling/v2",
+		"ClusterRole": "rbac.authorization.k8s.io/v1", "CustomResourceDefinition": "apiextensions.k8s.io/v1",
+	} {
+		list := metav1.PartialObjectMetadataList{APIVersion: version, Kind: kind + "List"}
+		c.must(c.kube.List(c.Context(), &list))
+		for _, o := range list.Items {
+			all[kind+" "+o.Name] = fmt.Sprint(o.Generation, o.Labels)
+		}
+	}
+	return all
+}
+
 func TestAnUpgradeThatStopsHasChangedNothing(t *testing.T) {
 	c := usable(t)
-	upgrade := func(to string, o install.UpgradeOptions) error {
-		return c.apply(to, func(run *install.Cluster) (*install.Plan, error) { return install.PlanUpgrade(t.Context(), run, o) })
+	plan := func(o install.UpgradeOptions) func(*install.Cluster) (*install.Plan, error) {
+		return func(run *install.Cluster) (*install.Plan, error) { return install.PlanUpgrade(t.Context(), run, o) }
+	}
+	unchangedBy := func(act func()) {
+		t.Helper()
+		before := c.versions()
+		act()
+		if diff := cmp.Diff(before, c.versions()); diff != "" {
+			t.Errorf("the cluster has changed:\n%s", diff)
+		}
 	}
 	stops := func(o install.UpgradeOptions, says ...string) {
 		t.Helper()
-		revisions := func() int {
-			all, err := c.helm().Releases.History("causeway")
-			c.must(err)
-			return len(all)
-		}
-		generation, before := c.deployment(api.SystemNamespace, "causeway-operator").Generation, revisions()
-		c.wantError(upgrade("dev", o), append(says, "nothing was changed")...)
-		if c.deployment(api.SystemNamespace, "causeway-operator").Generation != generation || revisions() != before {
-			t.Error("the refused upgrade has changed the cluster")
-		}
+		unchangedBy(func() { c.wantError(c.apply("dev", plan(o)), append(says, "nothing was changed")...) })
 	}
 	releases := version.Releases()
 	older, latest := releases[len(releases)-2], version.Latest()
 	c.must(c.apply(older.Commit[:8], c.initWith(nil)))
 	stops(install.UpgradeOptions{AcceptChanges: true}, "skips a release", "upgrade to "+latest.Number)
+	c.must(c.apply(latest.Commit[:8], plan(install.UpgradeOptions{})))
 
-	old := set("gateway.extraArgs={--full-handshakes,--log-level=debug}", "policyStore.unsignedValues=Accept")
-	c.must(upgrade(latest.Commit[:8], install.UpgradeOptions{ChartOptions: old, DryRun: true})) // the latest release has no check
-	stops(install.UpgradeOptions{}, "--full-handshakes", `'gateway.extraArgs=["--log-level=debug"]'`, "unsignedValues=Refuse", "--accept-changes")
-	stops(install.UpgradeOptions{AcceptChanges: true, Force: true}, "--full-handshakes")
-	mended := set("gateway.extraArgs={--log-level=debug}")
-	stops(install.UpgradeOptions{ChartOptions: mended}, "unsignedValues=Refuse")
-	c.must(upgrade("dev", install.UpgradeOptions{ChartOptions: mended, AcceptChanges: true}))
-	c.must(upgrade("dev", install.UpgradeOptions{})) // what was accepted is not asked about again
+	stops(install.UpgradeOptions{ChartOptions: set("store.size=8Gi"), DryRun: true}, "keep store.size=4Gi", "PersistentVolumeClaim")
+	stops(install.UpgradeOptions{ChartOptions: set("gateway.resources.requests.memory=64Gi"), Force: true}, "causeway-gateway", "less than or equal to memory limit")
+	stops(install.UpgradeOptions{ChartOptions: set("gateway.replicas=3", "gateway.expose.type=NodePort", "gateway.expose.nodePorts={31001,31002,80}")}, "causeway-gateway-2", "not in the valid range")
+	unchangedBy(func() {
+		c.wantError(release.New(server.Config, "dev").Change(t.Context(), release.Values{"operator": map[string]any{"podLabels": map[string]any{"team": "no spaces"}}}), "no spaces")
+	})
+
+	t.Log("A dry run that passes creates, changes and deletes nothing.")
+	unchangedBy(func() {
+		_, err := plan(install.UpgradeOptions{ChartOptions: set("gateway.autoscaling.enabled=true", "dns.enabled=false"), DryRun: true})(c.as("dev"))
+		c.must(err)
+	})
+
+	t.Log("An upgrade brings back the CRDs, without which no dry run is possible.")
+	c.must(server.Uninstall(controllertest.Causeway))
+	c.await("the kind to go", func() bool {
+		kube, err := server.NewClient()
+		return err == nil && meta.IsNoMatchError(kube.List(t.Context(), &api.MeshFederationList{}))
+	})
+	c.must(c.apply("dev", plan(install.UpgradeOptions{})))
+	c.federation()
 }

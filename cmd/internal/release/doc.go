@@ -9,7 +9,7 @@
 //
 // Invariants:
 //  1. An operation that was interrupted does not block the next one.
-//  2. Values that the chart refuses change nothing.
+//  2. Values that the chart refuses change nothing. DryRun finds those that only the API server refuses.
 //  3. Change never changes the version of the chart.
 //  4. A release that Flux owns is never written. Apply and Change succeed if it is as wanted already.
 //     A caller that changes other things first asks CheckChange or CheckRemoval before it does.

@@ -217,13 +217,19 @@ func (c *Client) Apply(ctx context.Context, values Values) error {
 }
 
 // Change overlays the release's values with changes, and keeps its chart and version. It does not
-// wait for the workloads. Without a release it returns ErrNotInstalled.
+// wait for the workloads, and changes nothing if a dry run fails. Without a release it returns ErrNotInstalled.
 func (c *Client) Change(ctx context.Context, changes Values) error {
 	current, err := c.Current(ctx)
 	if err != nil {
 		return err
 	}
-	return c.apply(ctx, current.chart, current.Values.With(changes))
+	values := current.Values.With(changes)
+	if !current.OwnedByFlux() {
+		if err := c.dryRun(ctx, current.chart, values); err != nil {
+			return err
+		}
+	}
+	return c.apply(ctx, current.chart, values)
 }
 
 func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) error {
@@ -247,7 +253,7 @@ func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) erro
 		install.ServerSideApply, install.WaitStrategy = false, kube.HookOnlyStrategy
 		_, err = install.RunWithContext(ctx, ch, values)
 	case err == nil:
-		err = upgrade(ctx, cfg, all[0], ch, values)
+		err = c.upgrade(ctx, cfg, all[0], ch, values)
 	}
 	if err != nil {
 		return fmt.Errorf("applying the chart: %w", chartError{err})
@@ -255,7 +261,7 @@ func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) erro
 	return nil
 }
 
-func upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release, ch *chart.Chart, values Values) error {
+func (c *Client) upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release, ch *chart.Chart, values Values) error {
 	// Helm takes a pending revision for a lock, which a killed process never releases.
 	if last.Info.Status.IsPending() || stoppedByHook(last) {
 		last.SetStatus(common.StatusFailed, "Interrupted")
@@ -263,6 +269,11 @@ func upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release,
 			return fmt.Errorf("closing the interrupted revision %d: %w", last.Version, err)
 		}
 	}
+	kubernetes, apis, err := c.capabilities()
+	if err != nil {
+		return err
+	}
+	cfg.Capabilities = &chartcommon.Capabilities{KubeVersion: *kubernetes, APIVersions: append(apis, ownCapability), HelmVersion: chartcommon.DefaultCapabilities.HelmVersion}
 	up := action.NewUpgrade(cfg)
 	up.Namespace, up.MaxHistory = Namespace, maxHistory
 	up.ResetValues, up.DisableHooks = true, true

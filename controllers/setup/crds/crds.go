@@ -42,14 +42,9 @@ const (
 // Apply installs what is missing and upgrades our own, then waits until ctx ends or
 // all are served. say is told of each. An MCS CRD without v1beta1 is an error.
 func Apply(ctx context.Context, c client.Client, say func(format string, args ...any)) error {
-	all, err := read()
+	all, err := applyAll(ctx, c, say)
 	if err != nil {
 		return err
-	}
-	for _, crd := range all {
-		if err := apply(ctx, c, crd, say); err != nil {
-			return fmt.Errorf("applying %s: %w", crd.object.GetName(), err)
-		}
 	}
 	var unusable error
 	for _, crd := range all {
@@ -61,6 +56,25 @@ func Apply(ctx context.Context, c client.Client, say func(format string, args ..
 		}
 	}
 	return unusable
+}
+
+// DryRun asks the API server whether it would accept what Apply writes.
+func DryRun(ctx context.Context, c client.Client) error {
+	_, err := applyAll(ctx, client.NewDryRunClient(c), func(string, ...any) {})
+	return err
+}
+
+func applyAll(ctx context.Context, c client.Client, say func(string, ...any)) ([]definition, error) {
+	all, err := read()
+	if err != nil {
+		return nil, err
+	}
+	for _, crd := range all {
+		if err := apply(ctx, c, crd, say); err != nil {
+			return nil, fmt.Errorf("applying %s: %w", crd.object.GetName(), err)
+		}
+	}
+	return all, nil
 }
 
 type definition struct {

@@ -18,6 +18,7 @@ import (
 const (
 	operatorName     = "causeway-operator"
 	labelVersion     = "app.kubernetes.io/version"
+	labelManagedBy   = "app.kubernetes.io/managed-by"
 	annotationSchema = "federation.causeway.dev/schema"
 )
 
@@ -28,11 +29,10 @@ type Installed struct {
 	// orEarlier says that release is only an upper bound.
 	orEarlier bool
 	// pending says that the cluster has yet to take the step from the latest release.
-	pending   bool
-	schema    int
-	namespace string
-	// openRoutes says that the operators serve their JSON routes on their pods' addresses.
-	openRoutes bool
+	pending bool
+	schema  int
+	// byOverlay says that a kustomize overlay names the images. causeway-install.yaml has none, and never pulls.
+	byOverlay bool
 }
 
 // ReadInstalled finds the release of the operators' Deployment. A user may give images and charts any name, so
@@ -47,9 +47,9 @@ func ReadInstalled(ctx context.Context, kube client.Reader, namespace string) (I
 	}
 	pod := operators.Spec.Template
 	schema, _ := strconv.Atoi(pod.Annotations[annotationSchema]) // the first releases have none
-	out := Installed{release: numbered(operators.Labels[labelVersion]), pending: schema <= version.Latest().Schema, schema: schema, namespace: namespace}
+	out := Installed{release: numbered(operators.Labels[labelVersion]), pending: schema <= version.Latest().Schema, schema: schema}
 	for _, container := range pod.Spec.Containers {
-		out.openRoutes = out.openRoutes || container.Name == "operator" && !slices.Contains(container.Env, corev1.EnvVar{Name: "CAUSEWAY_ADMIN_LOOPBACK_ONLY", Value: "true"})
+		out.byOverlay = out.byOverlay || operators.Labels[labelManagedBy] == "kustomize" && container.ImagePullPolicy != corev1.PullNever
 		image, _, _ := strings.Cut(container.Image, "@")
 		_, tag, _ := strings.Cut(image, operatorName+":")
 		if r, known := version.AtCommit(tag); known {
