@@ -202,7 +202,7 @@ const (
 
 // ConditionAccessEnforced is on a ServiceExport that has access rules, and says whether they hold
 // as they are written. True: Enforced, DefaultDeny. False: AuditOnly, PolicyRefused, PoliciesUnreadable,
-// PodsIsolated, SharedRulesUnusable, MemberOutdated, FlatPodNetwork, CallerHeaderUnsupported; several are joined by commas.
+// PodsIsolated, SharedRulesUnusable, FlatPodNetwork, CallerHeaderUnsupported; several are joined by commas.
 const ConditionAccessEnforced = GroupName + "/AccessEnforced"
 
 // Reasons of the condition AccessEnforced.
@@ -222,8 +222,6 @@ const (
 	ReasonPodsIsolated = "PodsIsolated"
 	// ReasonSharedRulesUnusable means that nobody may call: the rules of another exporter are unread or too large.
 	ReasonSharedRulesUnusable = "SharedRulesUnusable"
-	// ReasonMemberOutdated means that another exporter runs a release that neither shares nor inherits rules.
-	ReasonMemberOutdated = "MemberOutdated"
 	// ReasonFlatPodNetwork means that the pods of a headless export can be reached without a gateway.
 	ReasonFlatPodNetwork = "FlatPodNetwork"
 	// ReasonCallerHeaderUnsupported means that a policy asks for the caller header on an export whose requests pass unread.

@@ -71,7 +71,7 @@ type CallingClusters struct {
 }
 
 // ConditionRulesApply says that a RoutingPolicy's callers, unlisted, manual failback, near, reads and session each have their effect, and
-// that its settings work together with those of other policies. It does not count for Ready. True: RulesApply. False: NoEffect, SettingsClash, NotInherited.
+// that its settings work together with those of other policies. It does not count for Ready. True: RulesApply. False: NoEffect, SettingsClash.
 const ConditionRulesApply = "RulesApply"
 
 // Reasons of the condition RulesApply.
@@ -81,6 +81,4 @@ const (
 	ReasonNoEffect = "NoEffect"
 	// ReasonSettingsClash means that a service takes two settings from different policies, and that one of them overrides the other.
 	ReasonSettingsClash = "SettingsClash"
-	// ReasonNotInherited means that a service takes settings from several policies, which the callers in a member with release 0.9.0 do not.
-	ReasonNotInherited = "NotInherited"
 )

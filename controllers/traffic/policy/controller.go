@@ -172,7 +172,7 @@ func (c *Controller) judgeCopy(view *reconcile.View, policy *api.RoutingPolicy, 
 		want.Active.Halted = want.Active.Paused && p.Active.Halted
 		others, exports := c.rivals(view, &p.Policy)
 		switch winner := standing.Among(others, exports, &p.Policy).Winner; {
-		case invalid != nil || !p.Same(asPublishedBy(view, want.PolicyVersion, &p.Policy)) || !reflect.DeepEqual(p.Rollout, want.Rollout) || p.Undo != 0:
+		case invalid != nil || !p.Same(asPublishedBy(want.PolicyVersion, &p.Policy)) || !reflect.DeepEqual(p.Rollout, want.Rollout) || p.Undo != 0:
 			why = fmt.Sprintf("%s, and this copy differs from the RoutingPolicy %s/%s of cluster %s", view.NotAnAuthor(), p.ID.Namespace, p.ID.Name, p.ID.Origin)
 		case winner != nil:
 			why = fmt.Sprintf("%s, and the policy %s overrides this copy's original in cluster %s", view.NotAnAuthor(), winner.ID, p.ID.Origin)

@@ -20,22 +20,16 @@ const maxClashes = 3
 // warnIneffective sets the condition RulesApply, which warns about rules that have no effect for some service or caller.
 func (c *Controller) warnIneffective(view *reconcile.View, policy *api.RoutingPolicy, want federation.Policy) {
 	list := &policy.Status.Conditions
-	meta.RemoveStatusCondition(list, "KeepsBroaderRules")          // release 0.9.0 has left it in stored objects
+	meta.RemoveStatusCondition(list, "KeepsBroaderRules")          // stored objects may have it
 	if want.Order = uint64(policy.Status.Order); want.Order == 0 { //nolint:gosec // the store's number
 		want.Order = math.MaxUint64 // it is not published yet, and will come last
 	}
 	var clashes []string
-	inherits := false
 	policies, exports := c.overlapping(view, &want)
 	for service, ruling := range routing.Rulings(&want, policies, exports) {
 		clashes = append(clashes, ruling.Clashes(service, want.ID)...)
-		inherits = inherits || ruling.Inherits()
 	}
 	reason, warnings := api.ReasonNoEffect, append(routing.Ineffective(&want, view.Registered(), view.Exports), pastHolds(view, &want)...)
-	if old := withoutInheritance(view); inherits && len(old) > 0 {
-		reason, warnings = api.ReasonNotInherited, slices.Insert(warnings, 0, "the callers in "+federation.Abridge(old, ", ", maxRefusers)+
-			" follow only a service's most specific policy, and inherit no setting, until you upgrade Causeway there")
-	}
 	if len(clashes) > 0 {
 		reason, warnings = api.ReasonSettingsClash, slices.Insert(warnings, 0, federation.Abridge(clashes, "; ", maxClashes))
 	}
@@ -47,14 +41,4 @@ func (c *Controller) warnIneffective(view *reconcile.View, policy *api.RoutingPo
 	default:
 		meta.RemoveStatusCondition(list, api.ConditionRulesApply)
 	}
-}
-
-// withoutInheritance lists the members whose operators follow one policy for each service.
-func withoutInheritance(view *reconcile.View) (out []federation.ClusterName) {
-	for m := range view.Registered() {
-		if m.InstanceID != "" && m.Level < federation.LevelInheritance {
-			out = append(out, m.Name)
-		}
-	}
-	return out
 }

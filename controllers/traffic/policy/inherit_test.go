@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -79,7 +78,7 @@ func TestADefaultThatIsWrittenOrResetIsNotInherited(t *testing.T) {
 func TestTheDemoteOfAStoredPolicySetsNothingUntilItIsReset(t *testing.T) {
 	r := newInheritRig(t, api.RoutingPolicySpec{OnPartition: api.PartitionWithdraw})
 	r.under(api.RoutingPolicySpec{OnPartition: api.PartitionDemote})
-	r.store.view.Policies[1].Reset = nil // as release 0.9.0 has published it
+	r.store.view.Policies[1].Reset = nil // as stored policies may have it
 	edited := api.RoutingPolicySpec{OnPartition: api.PartitionDemote, HTTP: &api.HTTPRules{Timeout: seconds(1)}}
 	if got := r.under(edited); got.OnPartition != federation.PartitionWithdraw || got.HTTP.Timeout != time.Second {
 		t.Errorf("after an edit: %q", got.Words())
@@ -98,19 +97,6 @@ func TestBothPoliciesOfAClashNameEachOther(t *testing.T) {
 	for _, name := range []string{"team", "platform"} {
 		r.want(name, api.ConditionRulesApply, metav1.ConditionFalse, api.ReasonSettingsClash, r.namespace+"/platform overrides http.perTryTimeout", r.namespace+"/team")
 		r.want(name, api.ConditionReady, metav1.ConditionTrue, api.ReasonAccepted)
-	}
-}
-
-func TestAMemberThatDoesNotInheritIsNamed(t *testing.T) {
-	r := newInheritRig(t, api.RoutingPolicySpec{Regions: []api.RegionName{"us-west"}})
-	old := &r.store.view.Members[1].Member
-	old.InstanceID, old.Level = "old", federation.MinLevel
-	r.under(api.RoutingPolicySpec{HTTP: &api.HTTPRules{Timeout: seconds(1)}})
-	r.want("team", api.ConditionRulesApply, metav1.ConditionFalse, api.ReasonNotInherited, "the callers in "+string(old.Name)+" ")
-	old.Level = federation.CurrentLevel
-	r.reconcile("team")
-	if c := meta.FindStatusCondition(r.get("team").Status.Conditions, api.ConditionRulesApply); c != nil {
-		t.Errorf("after the upgrade: %+v", c)
 	}
 }
 

@@ -72,7 +72,7 @@ func (c *Controller) contradicted(view *reconcile.View, p *federation.Policy) bo
 // undone reports whether an author has published the version that a copy asks for, and has undone it.
 func undone(view *reconcile.View, want *federation.Policy) bool {
 	return slices.ContainsFunc(newest(view, want.ID.Namespace), func(p *federation.Policy) bool {
-		return p.ID.Name == want.ID.Name && p.Undo != 0 && p.Same(asPublishedBy(view, want.PolicyVersion, p))
+		return p.ID.Name == want.ID.Name && p.Undo != 0 && p.Same(asPublishedBy(want.PolicyVersion, p))
 	})
 }
 

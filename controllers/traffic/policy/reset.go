@@ -8,7 +8,6 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // resetOf returns the settings that a policy keeps at their defaults: those that it lists, and those whose default it spells
@@ -53,11 +52,8 @@ func writeReset(spec *api.RoutingPolicySpec, rules *federation.Rules) {
 	}
 }
 
-// asPublishedBy reads a copy as the author of a published policy does, so that the two can be compared. An author of release 0.9.0 publishes no resets.
-func asPublishedBy(view *reconcile.View, own federation.PolicyVersion, published *federation.Policy) federation.PolicyVersion {
+// asPublishedBy reads a copy as the author of a published policy does, so that the two can be compared.
+func asPublishedBy(own federation.PolicyVersion, published *federation.Policy) federation.PolicyVersion {
 	own.KeepImplicit(&published.Rules)
-	if slices.Contains(withoutInheritance(view), published.ID.Origin) {
-		own.Reset = published.Reset
-	}
 	return own
 }

@@ -74,11 +74,6 @@ func Rulings(p *federation.Policy, policies []*federation.Policy, exports map[fe
 	}
 }
 
-// Inherits says whether the service's settings differ from those of its most specific policy, which release 0.9.0 follows alone.
-func (r Ruling) Inherits() bool {
-	return len(r.Policies) > 1 && !r.Rules().SameRules(Ruling{Policies: r.Policies[:1], Active: r.Active}.Rules())
-}
-
 // Clashes describes the settings of a service that one policy could not have together, where p is the source of either.
 // Each sentence names both policies, and what holds.
 func (r Ruling) Clashes(service federation.ServiceName, p federation.PolicyID) (out []string) {
