@@ -159,20 +159,8 @@ type Hello struct {
 	Level federation.Level
 }
 
-// HELLO has a byte of capability flags behind its names, and then the level. Release 0.9.0 reads only the flags.
-const (
-	// heartbeatFlags stand for named pods, UDP and HTTP requests.
-	heartbeatFlags = 2 | 8 | 16
-	// dataFlags add that streams share the tunnel, and that OPEN tells sizes.
-	dataFlags = heartbeatFlags | 4 | 32
-)
-
-func (p Purpose) flags() byte {
-	if p == ForBeats {
-		return heartbeatFlags
-	}
-	return dataFlags
-}
+// helloReserved is the byte between HELLO's names and its level. Receivers ignore its value.
+const helloReserved = 0
 
 // Open asks for a stream to a service port.
 type Open struct {
@@ -191,18 +179,15 @@ type Open struct {
 	Pod string
 	// HTTP makes the stream carry one request.
 	HTTP HTTPRequest
-	// Caller is the client's identity in the opener's cluster; zero is unknown. It follows those on the wire,
-	// where a peer that does not know it skips it.
+	// Caller is the client's identity in the opener's cluster; zero is unknown. It follows those on the wire.
 	Caller access.Caller
 	// SilenceTimeout is how long both ends keep the stream after they have found its tunnel silent.
-	// Millisecond resolution. A peer that does not know it skips it, and keeps no stream.
+	// Millisecond resolution.
 	SilenceTimeout time.Duration
 	// Session is the key of a user's session, and SessionPod the pod that has had it, as the peer has named that; 0 is none.
-	// A peer that does not know them skips them.
 	Session    uint64
 	SessionPod uint32
 	// GatewayOnly asks the peer to answer in the place of a pod, which must not see a drill's silent connections.
-	// A peer that does not know it skips it, and dials a pod.
 	GatewayOnly bool
 	// Movable is the stream's client if that can go elsewhere when the path is suspect. It is not sent.
 	Movable Movable
@@ -238,8 +223,8 @@ func (h Hello) Append(b []byte) []byte {
 	b = appendClock(b, h.Sent)
 	b = appendText(b, h.Instance)
 	b = appendText(b, string(h.Cluster))
-	if h.Level >= federation.MinLevel {
-		b = binary.BigEndian.AppendUint32(append(b, h.Purpose.flags()), uint32(h.Level))
+	if h.Level != 0 {
+		b = binary.BigEndian.AppendUint32(append(b, helloReserved), uint32(h.Level))
 	}
 	return b
 }
@@ -250,12 +235,9 @@ func DecodeHello(p []byte) (_ Hello, err error) {
 	d := decoder{rest: p}
 	h := Hello{Version: d.byte(), Purpose: Purpose(d.byte()), Sent: d.clock()}
 	h.Instance, h.Cluster = d.text(), federation.ClusterName(d.text())
-	if len(d.rest) > 0 {
-		flags := d.byte()
-		if len(d.rest) >= 4 {
-			h.Level = federation.Level(d.uint32())
-		}
-		h.Level = federation.LevelOf(h.Level, flags&h.Purpose.flags() == h.Purpose.flags())
+	if len(d.rest) >= 1+4 {
+		d.byte() // helloReserved
+		h.Level = federation.Level(d.uint32())
 	}
 	if d.bad || h.Cluster == "" || h.Instance == "" {
 		return Hello{}, fmt.Errorf("HELLO: %w", ErrBadFrame)

@@ -9,8 +9,7 @@ import (
 )
 
 func TestAPeerBelowTheLevelIsRefused(t *testing.T) {
-	// hello-flags is that of 0.9.0, and the three before it are of earlier releases.
-	for fixture, level := range map[string]federation.Level{"hello-data": 0, "hello-pods": 0, "hello-shares": 0, "hello-flags": 9, "hello-level": 10} {
+	for fixture, level := range map[string]federation.Level{"hello-data": 0, "hello-pods": 0, "hello-shares": 0, "hello-flags": 0, "hello-level": 10, "hello-reserved": 11} {
 		hello, err := DecodeHello(wiretest.Bytes(t, fixture, nil)[HeaderLen:])
 		if err != nil || hello.Level != level {
 			t.Errorf("%s has the level %d, want %d: %v", fixture, hello.Level, level, err)

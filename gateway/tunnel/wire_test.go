@@ -38,7 +38,7 @@ var wireFrames = map[string]struct {
 	"drain":           {Header{Type: TypeDrain}, nil},
 	"ping":            {Header{Type: TypePing}, appendClock(nil, 1500*time.Millisecond)},
 	"pong":            {Header{Type: TypePong}, pong{echo: 1500 * time.Millisecond, sent: time.Second}.append(nil)},
-	"hello-level":     {Header{Type: TypeHello}, Hello{Version: 1, Sent: time.Hour, Instance: "causeway-gateway-0", Cluster: "eu-west", Level: 10}.Append(nil)},
+	"hello-reserved":  {Header{Type: TypeHello}, Hello{Version: 1, Sent: time.Hour, Instance: "causeway-gateway-0", Cluster: "eu-west", Level: 11}.Append(nil)},
 	"open-udp":        {Header{Type: TypeOpen, Stream: 1}, Open{Port: federation.ServicePort{Service: sampleOpen.Port.Service, Port: 53, Protocol: federation.UDP}}.Append(nil)},
 	"credit":          {Header{Type: TypeCredit, Stream: 1}, appendCredit(nil, 1, 48<<10)[HeaderLen:]},
 	"blocked":         {Header{Type: TypeBlocked, Stream: 1}, nil},
@@ -73,7 +73,7 @@ func TestWireFramesAreThoseOfVersion1(t *testing.T) {
 			t.Errorf("%s reads as %+v with %x, %v", name, h, data[HeaderLen:], err)
 		}
 	}
-	for _, n := range []string{"alpn-tunnel", "alpn-gossip", "sni-gateway", "sni-seat", "from-a-later-level", "hello-pods", "hello-shares", "hello-flags"} {
+	for _, n := range []string{"alpn-tunnel", "alpn-gossip", "sni-gateway", "sni-seat", "from-a-later-level", "hello-pods", "hello-shares", "hello-flags", "hello-level"} {
 		names[n] = true
 	}
 	wiretest.Complete(t, names)
@@ -121,6 +121,7 @@ func TestHandshakeNamesAreThoseOfVersion1(t *testing.T) {
 // frames of two new types. All of that is skipped, and its stream is served.
 func laterVersion() []byte {
 	hello := Hello{Version: 1, Instance: "gw-1", Cluster: "us-east", Level: 11}.Append(nil)
+	hello[len(hello)-5] = 0x3e // the reserved byte may have any value
 	open := plainOpen.Append(nil)
 	open[0] |= 0x80
 	b := AppendFrame(nil, TypeHello, 0, append(hello, "new field"...))

@@ -60,7 +60,7 @@ func fillAccess(t *table.Table, rules []*pb.Access) {
 	}
 }
 
-// completeTiers returns a route's tiers. Release 0.9.0 puts those of a service with access rules into a field of their own.
+// completeTiers returns a route's tiers. Kept tables may have those of a service with access rules in a field of their own.
 func completeTiers(r *pb.Route) []*pb.Tier {
 	if tiers := r.GetGuardedTiers(); len(tiers) > 0 {
 		return tiers

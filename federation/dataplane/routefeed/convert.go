@@ -234,10 +234,6 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, Level: uint32(r.Level),
 		Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), Cpu: cpuToPB(r.CPU),
 	}
-	if r.Level >= federation.MinLevel { // release 0.9.0 reads these in place of the level
-		out.RoutesPods, out.CarriesUdp, out.EnforcesAccess, out.Fences = true, true, true, true
-		out.PodFaults, out.DrillChecks, out.AnswersLooks, out.RoutesRequests = true, true, true, true
-	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
 	out.IdentityKey, out.BundlesDigest, out.RetiringTunnels = r.Trust.Key, r.Trust.Bundles, r.Trust.RetiringTunnels
@@ -282,7 +278,7 @@ func callsFromPB(in *pb.Calls) (map[federation.ServicePort]table.PortCalls, erro
 		return nil, nil
 	}
 	out := make(map[federation.ServicePort]table.PortCalls, len(in.GetPorts()))
-	for _, c := range slices.Concat(in.GetPorts(), in.GetUdpPorts()) {
+	for _, c := range in.GetPorts() {
 		port, err := portFromPB(c.GetPort())
 		if err != nil {
 			return nil, err
@@ -317,7 +313,7 @@ func usesFromPB(in *pb.Uses) (map[federation.ServicePort]table.PortUse, error) {
 		return nil, nil
 	}
 	out := make(map[federation.ServicePort]table.PortUse, len(in.GetPorts()))
-	for _, u := range slices.Concat(in.GetPorts(), in.GetUdpPorts()) {
+	for _, u := range in.GetPorts() {
 		port, err := portFromPB(u.GetPort())
 		if err != nil {
 			return nil, err
@@ -327,15 +323,10 @@ func usesFromPB(in *pb.Uses) (map[federation.ServicePort]table.PortUse, error) {
 	return out, nil
 }
 
-func levelOf(r *pb.Report) federation.Level {
-	return federation.LevelOf(federation.Level(r.GetLevel()), r.GetRoutesPods() && r.GetCarriesUdp() && r.GetEnforcesAccess() && r.GetFences() &&
-		r.GetPodFaults() && r.GetDrillChecks() && r.GetAnswersLooks() && r.GetRoutesRequests())
-}
-
 func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 	out := table.GatewayReport{
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
-		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), Level: levelOf(r),
+		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), Level: federation.Level(r.GetLevel()),
 		Callers: callersFromPB(r.GetCallers()), Looks: looksFromPB(r.GetLooks()), CPU: cpuFromPB(r.GetCpu()), Pairs: pairsFromPB(r.GetPairs()),
 		Outliers: outliersFromPB(r.GetOutliers()), Pools: poolsFromPB(r.GetPools()),
 	}
@@ -352,7 +343,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 	}
 	out.Checks, out.Relayed = checkResultsFromPB(r.GetChecks()), relayedFromPB(r.GetRelayed())
 	out.Trust = table.TrustReport{Key: r.GetIdentityKey(), Bundles: r.GetBundlesDigest(), RetiringTunnels: r.GetRetiringTunnels()}
-	for _, f := range slices.Concat(r.GetFailedPorts(), r.GetUdpFailedPorts()) {
+	for _, f := range r.GetFailedPorts() {
 		port, err := portFromPB(f.GetPort())
 		if err != nil {
 			return out, err
@@ -370,7 +361,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 	}
 	out.Obstacles, out.Faults = obstaclesFromPB(out.Instance, r.GetObstacles()), faultsFromPB(out.Instance, r.GetFaults())
 	var errs [6]error
-	unsettled := slices.Concat(r.GetUnsettled(), r.GetUdpUnsettled())
+	unsettled := r.GetUnsettled()
 	out.Unsettled, errs[3] = sharesFromPB(unsettled)
 	out.Ramps = rampsFromPB(unsettled)
 	out.Uses, errs[0] = usesFromPB(r.GetUses())

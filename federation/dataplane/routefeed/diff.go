@@ -98,8 +98,8 @@ func apply(base table.Table, d *pb.Delta) (table.Table, error) {
 	if versionFromPB(d.GetBase()) != base.Version {
 		return base, errBase
 	}
-	routes, removedRoutes := slices.Concat(d.GetRoutes(), d.GetUdpRoutes()), slices.Concat(d.GetRemovedRoutes(), d.GetRemovedUdpRoutes())
-	served, removedServed := slices.Concat(d.GetServed(), d.GetUdpServed(), d.GetGuardedServed()), slices.Concat(d.GetRemovedServed(), d.GetRemovedUdpServed())
+	routes, removedRoutes := d.GetRoutes(), d.GetRemovedRoutes()
+	served, removedServed := d.GetServed(), d.GetRemovedServed()
 	next := base
 	next.Version, next.PolicyAge = versionFromPB(d.GetVersion()), ageFromPB(d.GetPolicyAgeMs())
 	next.NoCallers, next.InstanceID = d.GetNoCallers(), d.GetInstanceId()

@@ -27,8 +27,7 @@ func fenceFromPB(f *pb.Fence) table.Fence {
 	}
 }
 
-// servedRulesToPB puts a fence among the residencies, as one that allows no place: a gateway that cannot fence
-// then refuses the port, also from a table that a later release has saved.
+// servedRulesToPB puts a fence among the residencies, as one that allows no place.
 func servedRulesToPB(s table.Served) []*pb.Residency {
 	out := residenciesToPB(s.Residencies)
 	if f := fenceToPB(s.Fence); f != nil {

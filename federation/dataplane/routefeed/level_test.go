@@ -37,34 +37,26 @@ func openFeed(t *testing.T, deps ServerDeps) pb.RouteFeed_FeedClient {
 }
 
 func TestAGatewayBelowTheLevelGetsNoTable(t *testing.T) {
-	flagged := func(change func(*pb.Report)) *pb.Report {
-		report := reportToPB(table.GatewayReport{Instance: "gw-0", Level: federation.CurrentLevel})
-		change(report)
-		return report
-	}
-	for name, c := range map[string]struct {
-		report *pb.Report
-		level  federation.Level
-	}{
-		"this release":      {flagged(func(*pb.Report) {}), federation.CurrentLevel},
-		"every flag":        {flagged(func(r *pb.Report) { r.Level = 0 }), 9},
-		"no access rules":   {flagged(func(r *pb.Report) { r.Level, r.EnforcesAccess = 0, false }), 0},
-		"the first release": {&pb.Report{Instance: "gw-0"}, 0},
+	for name, level := range map[string]federation.Level{
+		"this release":       federation.CurrentLevel,
+		"the latest release": federation.MinLevel,
+		"a lower level":      federation.MinLevel - 1,
+		"no level":           0,
 	} {
 		reports := make(chan table.GatewayReport, 1)
 		feed := openFeed(t, ServerDeps{OnReport: func(r table.GatewayReport) { reports <- r }})
-		if err := feed.Send(&pb.GatewayMessage{Report: c.report}); err != nil {
+		if err := feed.Send(&pb.GatewayMessage{Report: reportToPB(table.GatewayReport{Instance: "gw-0", Level: level})}); err != nil {
 			t.Fatal(err)
 		}
 		switch _, err := feed.Recv(); {
-		case c.level < federation.MinLevel:
+		case level < federation.MinLevel:
 			if status.Code(err) != codes.FailedPrecondition || !strings.Contains(err.Error(), "causewayctl upgrade") || len(reports) > 0 {
 				t.Errorf("%s: got %v and %d reports, want a refusal with the remedy", name, err, len(reports))
 			}
 		case err != nil:
 			t.Errorf("%s: %v", name, err)
 		default:
-			if got := (<-reports).Level; got != c.level {
+			if got := (<-reports).Level; got != level {
 				t.Errorf("%s has the level %d", name, got)
 			}
 		}

@@ -27,15 +27,16 @@ func withoutUDP(sequence uint64) table.Table {
 	return t
 }
 
+// The full table's fixture has the UDP ports in fields of their own, as kept tables may.
 func TestUDPEntriesAreReadInBothLayouts(t *testing.T) {
 	for name, f := range map[string]struct {
 		held *table.Table
 		now  *pb.OperatorMessage
 		want table.Table
 	}{
-		"operator-full-with-udp":      {nil, full(withUDP()), withUDP()},
-		"operator-delta-adding-udp":   {new(withoutUDP(7)), delta(withoutUDP(7), withUDP()), withUDP()},
-		"operator-delta-removing-udp": {new(withUDP()), delta(withUDP(), withoutUDP(9)), withoutUDP(9)},
+		"operator-full-with-udp":           {nil, full(withUDP()), withUDP()},
+		"operator-delta-adding-udp-port":   {new(withoutUDP(7)), delta(withoutUDP(7), withUDP()), withUDP()},
+		"operator-delta-removing-udp-port": {new(withUDP()), delta(withUDP(), withoutUDP(9)), withoutUDP(9)},
 	} {
 		var stored pb.OperatorMessage
 		fixture(t, name, f.now, &stored)

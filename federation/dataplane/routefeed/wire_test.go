@@ -150,7 +150,6 @@ func TestWireReportsMeanWhatTheyMeantInVersion1(t *testing.T) {
 	}
 }
 
-// What was added since: older gateways leave it out, older operators skip it.
 func TestMeasurementsOfAPathTravel(t *testing.T) {
 	want := wireReport()
 	want.Paths[0].Jitter, want.Paths[0].Loss = 3*time.Millisecond, 0.05
@@ -235,7 +234,7 @@ func TestNoFixtureIsForgotten(t *testing.T) {
 		"operator-full-with-pods": true, "operator-delta-first-pod": true, "operator-delta-replacing-pod": true,
 		"operator-full-with-http": true, "operator-full-with-http-rules": true, "operator-full-with-access": true,
 		"operator-full-with-degraded": true, "gateway-report-with-degraded": true, "gateway-report-with-counts": true,
-		"operator-full-with-udp": true, "operator-delta-adding-udp": true, "operator-delta-removing-udp": true,
+		"operator-full-with-udp": true, "operator-delta-adding-udp-port": true, "operator-delta-removing-udp-port": true,
 		"operator-message-of-a-later-version": true, "gateway-message-of-a-later-version": true,
 		"gateway-report": true, "gateway-first-report": true, "gateway-ack": true, "gateway-resync": true, "gateway-report-with-uses": true, "gateway-report-from-a-later-version": true,
 	})

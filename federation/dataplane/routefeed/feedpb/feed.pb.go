@@ -1044,8 +1044,8 @@ type Table struct {
 	// No peer has a connection to any gateway of this cluster.
 	NoCallers bool      `protobuf:"varint,15,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
 	Access    []*Access `protobuf:"bytes,16,rep,name=access,proto3" json:"access,omitempty"`
-	// Release 0.9.0 puts the ports of services with access rules here, and UDP ports into the fields with "udp" in their
-	// name. Its kept tables have them too. They are read like those of the plain fields, and no longer written.
+	// Kept tables may have the ports of services with access rules here, and UDP ports in udp_routes and udp_served.
+	// They are read like those of the plain fields, and never written.
 	GuardedServed []*Served        `protobuf:"bytes,17,rep,name=guarded_served,json=guardedServed,proto3" json:"guarded_served,omitempty"`
 	ServiceHealth []*ServiceHealth `protobuf:"bytes,18,rep,name=service_health,json=serviceHealth,proto3" json:"service_health,omitempty"`
 	// Those of this cluster's gateways whose zone is known, by instance.
@@ -1367,17 +1367,11 @@ type Delta struct {
 	PolicyAgeMs      uint64            `protobuf:"varint,13,opt,name=policy_age_ms,json=policyAgeMs,proto3" json:"policy_age_ms,omitempty"`
 	PodRoutes        []*PodRoute       `protobuf:"bytes,14,rep,name=pod_routes,json=podRoutes,proto3" json:"pod_routes,omitempty"`
 	RemovedPodRoutes []*PodPort        `protobuf:"bytes,15,rep,name=removed_pod_routes,json=removedPodRoutes,proto3" json:"removed_pod_routes,omitempty"`
-	UdpRoutes        []*Route          `protobuf:"bytes,16,rep,name=udp_routes,json=udpRoutes,proto3" json:"udp_routes,omitempty"`
-	RemovedUdpRoutes []*ServicePort    `protobuf:"bytes,17,rep,name=removed_udp_routes,json=removedUdpRoutes,proto3" json:"removed_udp_routes,omitempty"`
-	UdpServed        []*Served         `protobuf:"bytes,18,rep,name=udp_served,json=udpServed,proto3" json:"udp_served,omitempty"`
-	RemovedUdpServed []*ServicePort    `protobuf:"bytes,19,rep,name=removed_udp_served,json=removedUdpServed,proto3" json:"removed_udp_served,omitempty"`
 	// Belongs to what replace_rest replaces.
-	Region        string         `protobuf:"bytes,20,opt,name=region,proto3" json:"region,omitempty"`
-	NoCallers     bool           `protobuf:"varint,21,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
-	Access        []*Access      `protobuf:"bytes,22,rep,name=access,proto3" json:"access,omitempty"`
-	RemovedAccess []*ServiceName `protobuf:"bytes,23,rep,name=removed_access,json=removedAccess,proto3" json:"removed_access,omitempty"`
-	// Each of these is also among the removed ports. Removals are applied first.
-	GuardedServed        []*Served        `protobuf:"bytes,24,rep,name=guarded_served,json=guardedServed,proto3" json:"guarded_served,omitempty"`
+	Region               string           `protobuf:"bytes,20,opt,name=region,proto3" json:"region,omitempty"`
+	NoCallers            bool             `protobuf:"varint,21,opt,name=no_callers,json=noCallers,proto3" json:"no_callers,omitempty"`
+	Access               []*Access        `protobuf:"bytes,22,rep,name=access,proto3" json:"access,omitempty"`
+	RemovedAccess        []*ServiceName   `protobuf:"bytes,23,rep,name=removed_access,json=removedAccess,proto3" json:"removed_access,omitempty"`
 	ServiceHealth        []*ServiceHealth `protobuf:"bytes,25,rep,name=service_health,json=serviceHealth,proto3" json:"service_health,omitempty"`
 	RemovedServiceHealth []*ServiceName   `protobuf:"bytes,26,rep,name=removed_service_health,json=removedServiceHealth,proto3" json:"removed_service_health,omitempty"`
 	// Both belong to what replace_rest replaces.
@@ -1523,34 +1517,6 @@ func (x *Delta) GetRemovedPodRoutes() []*PodPort {
 	return nil
 }
 
-func (x *Delta) GetUdpRoutes() []*Route {
-	if x != nil {
-		return x.UdpRoutes
-	}
-	return nil
-}
-
-func (x *Delta) GetRemovedUdpRoutes() []*ServicePort {
-	if x != nil {
-		return x.RemovedUdpRoutes
-	}
-	return nil
-}
-
-func (x *Delta) GetUdpServed() []*Served {
-	if x != nil {
-		return x.UdpServed
-	}
-	return nil
-}
-
-func (x *Delta) GetRemovedUdpServed() []*ServicePort {
-	if x != nil {
-		return x.RemovedUdpServed
-	}
-	return nil
-}
-
 func (x *Delta) GetRegion() string {
 	if x != nil {
 		return x.Region
@@ -1575,13 +1541,6 @@ func (x *Delta) GetAccess() []*Access {
 func (x *Delta) GetRemovedAccess() []*ServiceName {
 	if x != nil {
 		return x.RemovedAccess
-	}
-	return nil
-}
-
-func (x *Delta) GetGuardedServed() []*Served {
-	if x != nil {
-		return x.GuardedServed
 	}
 	return nil
 }
@@ -2212,7 +2171,7 @@ type Residency struct {
 	AllowedJurisdictions []string               `protobuf:"bytes,6,rep,name=allowed_jurisdictions,json=allowedJurisdictions,proto3" json:"allowed_jurisdictions,omitempty"`
 	DeniedJurisdictions  []string               `protobuf:"bytes,7,rep,name=denied_jurisdictions,json=deniedJurisdictions,proto3" json:"denied_jurisdictions,omitempty"`
 	MaxPolicyAgeMs       uint64                 `protobuf:"varint,8,opt,name=max_policy_age_ms,json=maxPolicyAgeMs,proto3" json:"max_policy_age_ms,omitempty"`
-	// If set, this is a served port's fence, and the other fields are only for gateways that do not know it.
+	// If set, this is a served port's fence, and the other fields are ignored.
 	Fence         *Fence `protobuf:"bytes,9,opt,name=fence,proto3" json:"fence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2396,14 +2355,14 @@ type Route struct {
 	Http *HTTPPolicy `protobuf:"bytes,14,opt,name=http,proto3" json:"http,omitempty"`
 	// The access rules of some target need the client's identity.
 	NeedsCallers bool `protobuf:"varint,15,opt,name=needs_callers,json=needsCallers,proto3" json:"needs_callers,omitempty"`
-	// If present, these replace tiers, which then lack the gateway's own cluster: its service is guarded.
+	// Only kept tables may have these. They replace tiers, which then lack the gateway's own cluster.
 	GuardedTiers []*Tier `protobuf:"bytes,16,rep,name=guarded_tiers,json=guardedTiers,proto3" json:"guarded_tiers,omitempty"`
 	// How long open connections outlive a path that is down; 0 is the gateway's default.
 	SilenceTimeoutMs uint64 `protobuf:"varint,17,opt,name=silence_timeout_ms,json=silenceTimeoutMs,proto3" json:"silence_timeout_ms,omitempty"`
 	Fence            *Fence `protobuf:"bytes,18,opt,name=fence,proto3" json:"fence,omitempty"`
 	// Absent is the default: calls leave a target that is grossly worse than another.
 	Degraded *DegradedPolicy `protobuf:"bytes,19,opt,name=degraded,proto3" json:"degraded,omitempty"`
-	// In the order of precedence. A gateway that does not report routes_requests ignores them.
+	// In the order of precedence.
 	HttpRules []*HTTPRule `protobuf:"bytes,20,rep,name=http_rules,json=httpRules,proto3" json:"http_rules,omitempty"`
 	// Further statuses that count as failures when targets are compared.
 	FailureCodes []uint32 `protobuf:"varint,21,rep,packed,name=failure_codes,json=failureCodes,proto3" json:"failure_codes,omitempty"`
@@ -3294,7 +3253,7 @@ type DegradedPolicy struct {
 	// The objectives that tighten the thresholds; 0 is none.
 	AvailabilityPpm uint32 `protobuf:"varint,2,opt,name=availability_ppm,json=availabilityPpm,proto3" json:"availability_ppm,omitempty"`
 	LatencyP99Us    uint64 `protobuf:"varint,3,opt,name=latency_p99_us,json=latencyP99Us,proto3" json:"latency_p99_us,omitempty"`
-	// Only failures move calls. A gateway that does not know this also moves them for slowness and unusual statuses.
+	// Only failures move calls.
 	FailuresOnly bool `protobuf:"varint,4,opt,name=failures_only,json=failuresOnly,proto3" json:"failures_only,omitempty"`
 	// Drills count late responses.
 	Responses bool `protobuf:"varint,5,opt,name=responses,proto3" json:"responses,omitempty"`
@@ -3691,8 +3650,7 @@ func (x *HTTPRetries) GetBackoffUs() uint64 {
 	return 0
 }
 
-// PodRoute leads to one pod of a headless service. It never travels among the routes: a
-// gateway that does not know pod routes would send its clients to any pod.
+// PodRoute leads to one pod of a headless service. It never travels among the routes.
 type PodRoute struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pod   *PodID                 `protobuf:"bytes,1,opt,name=pod,proto3" json:"pod,omitempty"`
@@ -4428,8 +4386,6 @@ type Report struct {
 	Unsettled []*Shares `protobuf:"bytes,12,rep,name=unsettled,proto3" json:"unsettled,omitempty"`
 	// All IPs on which egress ports listen, local first. Empty: local alone.
 	LocalIps []string `protobuf:"bytes,13,rep,name=local_ips,json=localIps,proto3" json:"local_ips,omitempty"`
-	// The gateway listens on the ports of pod routes.
-	RoutesPods bool `protobuf:"varint,14,opt,name=routes_pods,json=routesPods,proto3" json:"routes_pods,omitempty"`
 	// Absent from gateways that do not tell: that is unknown, not none.
 	Callers *Callers `protobuf:"bytes,21,opt,name=callers,proto3" json:"callers,omitempty"`
 	// How far the gateway has followed rotations; see table.TrustReport.
@@ -4438,33 +4394,18 @@ type Report struct {
 	RetiringTunnels uint32           `protobuf:"varint,32,opt,name=retiring_tunnels,json=retiringTunnels,proto3" json:"retiring_tunnels,omitempty"`
 	Obstacles       []*FaultObstacle `protobuf:"bytes,15,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
 	Faults          []*FaultStatus   `protobuf:"bytes,16,rep,name=faults,proto3" json:"faults,omitempty"`
-	// The gateway listens on the ports of UDP routes, and serves UDP ports.
-	CarriesUdp     bool          `protobuf:"varint,17,opt,name=carries_udp,json=carriesUdp,proto3" json:"carries_udp,omitempty"`
-	UdpFailedPorts []*FailedPort `protobuf:"bytes,18,rep,name=udp_failed_ports,json=udpFailedPorts,proto3" json:"udp_failed_ports,omitempty"`
-	UdpUnsettled   []*Shares     `protobuf:"bytes,19,rep,name=udp_unsettled,json=udpUnsettled,proto3" json:"udp_unsettled,omitempty"`
 	// Absent from gateways that do not count.
-	Requests *Requests `protobuf:"bytes,20,opt,name=requests,proto3" json:"requests,omitempty"`
-	// The gateway reads access, and enforces it.
-	EnforcesAccess bool           `protobuf:"varint,22,opt,name=enforces_access,json=enforcesAccess,proto3" json:"enforces_access,omitempty"`
-	Fences         bool           `protobuf:"varint,23,opt,name=fences,proto3" json:"fences,omitempty"`
-	Checks         []*CheckResult `protobuf:"bytes,33,rep,name=checks,proto3" json:"checks,omitempty"`
-	// The gateway obeys an order's at_pods.
-	PodFaults bool              `protobuf:"varint,40,opt,name=pod_faults,json=podFaults,proto3" json:"pod_faults,omitempty"`
-	Degraded  []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
+	Requests *Requests         `protobuf:"bytes,20,opt,name=requests,proto3" json:"requests,omitempty"`
+	Checks   []*CheckResult    `protobuf:"bytes,33,rep,name=checks,proto3" json:"checks,omitempty"`
+	Degraded []*DegradedTarget `protobuf:"bytes,24,rep,name=degraded,proto3" json:"degraded,omitempty"`
 	// These are never among paths, which say whether the direct links work.
-	Relayed []*RelayedPath `protobuf:"bytes,25,rep,name=relayed,proto3" json:"relayed,omitempty"`
-	// The gateway applies a route's http_rules.
-	RoutesRequests bool `protobuf:"varint,26,opt,name=routes_requests,json=routesRequests,proto3" json:"routes_requests,omitempty"`
-	// The gateway obeys an order's checks, and reports answers.
-	DrillChecks bool `protobuf:"varint,41,opt,name=drill_checks,json=drillChecks,proto3" json:"drill_checks,omitempty"`
-	// The gateway answers looks.
-	AnswersLooks bool               `protobuf:"varint,42,opt,name=answers_looks,json=answersLooks,proto3" json:"answers_looks,omitempty"`
-	Looks        []*LookResult      `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
-	Cpu          *CPUReport         `protobuf:"bytes,44,opt,name=cpu,proto3" json:"cpu,omitempty"`
-	Pairs        []*PairCalls       `protobuf:"bytes,50,rep,name=pairs,proto3" json:"pairs,omitempty"`
-	Outliers     []*Outlier         `protobuf:"bytes,60,rep,name=outliers,proto3" json:"outliers,omitempty"`
-	Pools        []*OpenConnections `protobuf:"bytes,61,rep,name=pools,proto3" json:"pools,omitempty"`
-	// A federation.Level. Release 0.9.0 has none, and reads the flags above, which are all set.
+	Relayed  []*RelayedPath     `protobuf:"bytes,25,rep,name=relayed,proto3" json:"relayed,omitempty"`
+	Looks    []*LookResult      `protobuf:"bytes,43,rep,name=looks,proto3" json:"looks,omitempty"`
+	Cpu      *CPUReport         `protobuf:"bytes,44,opt,name=cpu,proto3" json:"cpu,omitempty"`
+	Pairs    []*PairCalls       `protobuf:"bytes,50,rep,name=pairs,proto3" json:"pairs,omitempty"`
+	Outliers []*Outlier         `protobuf:"bytes,60,rep,name=outliers,proto3" json:"outliers,omitempty"`
+	Pools    []*OpenConnections `protobuf:"bytes,61,rep,name=pools,proto3" json:"pools,omitempty"`
+	// A federation.Level.
 	Level         uint32 `protobuf:"varint,62,opt,name=level,proto3" json:"level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4591,13 +4532,6 @@ func (x *Report) GetLocalIps() []string {
 	return nil
 }
 
-func (x *Report) GetRoutesPods() bool {
-	if x != nil {
-		return x.RoutesPods
-	}
-	return false
-}
-
 func (x *Report) GetCallers() *Callers {
 	if x != nil {
 		return x.Callers
@@ -4640,27 +4574,6 @@ func (x *Report) GetFaults() []*FaultStatus {
 	return nil
 }
 
-func (x *Report) GetCarriesUdp() bool {
-	if x != nil {
-		return x.CarriesUdp
-	}
-	return false
-}
-
-func (x *Report) GetUdpFailedPorts() []*FailedPort {
-	if x != nil {
-		return x.UdpFailedPorts
-	}
-	return nil
-}
-
-func (x *Report) GetUdpUnsettled() []*Shares {
-	if x != nil {
-		return x.UdpUnsettled
-	}
-	return nil
-}
-
 func (x *Report) GetRequests() *Requests {
 	if x != nil {
 		return x.Requests
@@ -4668,32 +4581,11 @@ func (x *Report) GetRequests() *Requests {
 	return nil
 }
 
-func (x *Report) GetEnforcesAccess() bool {
-	if x != nil {
-		return x.EnforcesAccess
-	}
-	return false
-}
-
-func (x *Report) GetFences() bool {
-	if x != nil {
-		return x.Fences
-	}
-	return false
-}
-
 func (x *Report) GetChecks() []*CheckResult {
 	if x != nil {
 		return x.Checks
 	}
 	return nil
-}
-
-func (x *Report) GetPodFaults() bool {
-	if x != nil {
-		return x.PodFaults
-	}
-	return false
 }
 
 func (x *Report) GetDegraded() []*DegradedTarget {
@@ -4708,27 +4600,6 @@ func (x *Report) GetRelayed() []*RelayedPath {
 		return x.Relayed
 	}
 	return nil
-}
-
-func (x *Report) GetRoutesRequests() bool {
-	if x != nil {
-		return x.RoutesRequests
-	}
-	return false
-}
-
-func (x *Report) GetDrillChecks() bool {
-	if x != nil {
-		return x.DrillChecks
-	}
-	return false
-}
-
-func (x *Report) GetAnswersLooks() bool {
-	if x != nil {
-		return x.AnswersLooks
-	}
-	return false
 }
 
 func (x *Report) GetLooks() []*LookResult {
@@ -6102,7 +5973,6 @@ func (x *StandbyCheck) GetPending() bool {
 type Calls struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ports         []*PortCalls           `protobuf:"bytes,1,rep,name=ports,proto3" json:"ports,omitempty"`
-	UdpPorts      []*PortCalls           `protobuf:"bytes,2,rep,name=udp_ports,json=udpPorts,proto3" json:"udp_ports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6140,13 +6010,6 @@ func (*Calls) Descriptor() ([]byte, []int) {
 func (x *Calls) GetPorts() []*PortCalls {
 	if x != nil {
 		return x.Ports
-	}
-	return nil
-}
-
-func (x *Calls) GetUdpPorts() []*PortCalls {
-	if x != nil {
-		return x.UdpPorts
 	}
 	return nil
 }
@@ -6259,7 +6122,6 @@ func (x *PortCalls) GetSlowestResponseUs() uint64 {
 type Uses struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ports         []*PortUse             `protobuf:"bytes,1,rep,name=ports,proto3" json:"ports,omitempty"`
-	UdpPorts      []*PortUse             `protobuf:"bytes,2,rep,name=udp_ports,json=udpPorts,proto3" json:"udp_ports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6297,13 +6159,6 @@ func (*Uses) Descriptor() ([]byte, []int) {
 func (x *Uses) GetPorts() []*PortUse {
 	if x != nil {
 		return x.Ports
-	}
-	return nil
-}
-
-func (x *Uses) GetUdpPorts() []*PortUse {
-	if x != nil {
-		return x.UdpPorts
 	}
 	return nil
 }
@@ -7359,7 +7214,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rServiceHealth\x12<\n" +
 	"\aservice\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServiceNameR\aservice\x12\x18\n" +
 	"\ahealthy\x18\x02 \x01(\bR\ahealthy\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xc8\x0e\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xef\v\n" +
 	"\x05Delta\x127\n" +
 	"\x04base\x18\x01 \x01(\v2#.causeway.routefeed.v1.TableVersionR\x04base\x12=\n" +
 	"\aversion\x18\x02 \x01(\v2#.causeway.routefeed.v1.TableVersionR\aversion\x121\n" +
@@ -7377,19 +7232,12 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\rpolicy_age_ms\x18\r \x01(\x04R\vpolicyAgeMs\x12>\n" +
 	"\n" +
 	"pod_routes\x18\x0e \x03(\v2\x1f.causeway.routefeed.v1.PodRouteR\tpodRoutes\x12L\n" +
-	"\x12removed_pod_routes\x18\x0f \x03(\v2\x1e.causeway.routefeed.v1.PodPortR\x10removedPodRoutes\x12;\n" +
-	"\n" +
-	"udp_routes\x18\x10 \x03(\v2\x1c.causeway.routefeed.v1.RouteR\tudpRoutes\x12P\n" +
-	"\x12removed_udp_routes\x18\x11 \x03(\v2\".causeway.routefeed.v1.ServicePortR\x10removedUdpRoutes\x12<\n" +
-	"\n" +
-	"udp_served\x18\x12 \x03(\v2\x1d.causeway.routefeed.v1.ServedR\tudpServed\x12P\n" +
-	"\x12removed_udp_served\x18\x13 \x03(\v2\".causeway.routefeed.v1.ServicePortR\x10removedUdpServed\x12\x16\n" +
+	"\x12removed_pod_routes\x18\x0f \x03(\v2\x1e.causeway.routefeed.v1.PodPortR\x10removedPodRoutes\x12\x16\n" +
 	"\x06region\x18\x14 \x01(\tR\x06region\x12\x1d\n" +
 	"\n" +
 	"no_callers\x18\x15 \x01(\bR\tnoCallers\x125\n" +
 	"\x06access\x18\x16 \x03(\v2\x1d.causeway.routefeed.v1.AccessR\x06access\x12I\n" +
-	"\x0eremoved_access\x18\x17 \x03(\v2\".causeway.routefeed.v1.ServiceNameR\rremovedAccess\x12D\n" +
-	"\x0eguarded_served\x18\x18 \x03(\v2\x1d.causeway.routefeed.v1.ServedR\rguardedServed\x12K\n" +
+	"\x0eremoved_access\x18\x17 \x03(\v2\".causeway.routefeed.v1.ServiceNameR\rremovedAccess\x12K\n" +
 	"\x0eservice_health\x18\x19 \x03(\v2$.causeway.routefeed.v1.ServiceHealthR\rserviceHealth\x12X\n" +
 	"\x16removed_service_health\x18\x1a \x03(\v2\".causeway.routefeed.v1.ServiceNameR\x14removedServiceHealth\x12F\n" +
 	"\breplicas\x18\x1b \x03(\v2*.causeway.routefeed.v1.Delta.ReplicasEntryR\breplicas\x12\x18\n" +
@@ -7401,7 +7249,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a[\n" +
 	"\rReplicasEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x124\n" +
-	"\x05value\x18\x02 \x01(\v2\x1e.causeway.routefeed.v1.ReplicaR\x05value:\x028\x01\"?\n" +
+	"\x05value\x18\x02 \x01(\v2\x1e.causeway.routefeed.v1.ReplicaR\x05value:\x028\x01J\x04\b\x10\x10\x14J\x04\b\x18\x10\x19\"?\n" +
 	"\vServiceName\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"\xaa\x01\n" +
@@ -7634,7 +7482,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
 	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\x12#\n" +
 	"\rprimary_found\x18\x06 \x01(\bR\fprimaryFound\x12%\n" +
-	"\x0eprimary_answer\x18\a \x01(\tR\rprimaryAnswer\"\xbd\x0f\n" +
+	"\x0eprimary_answer\x18\a \x01(\tR\rprimaryAnswer\"\xbd\f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -7649,30 +7497,17 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	" \x01(\v2\x1c.causeway.routefeed.v1.CallsR\x05calls\x12;\n" +
 	"\x06drills\x18\v \x03(\v2#.causeway.routefeed.v1.DrillReadingR\x06drills\x12;\n" +
 	"\tunsettled\x18\f \x03(\v2\x1d.causeway.routefeed.v1.SharesR\tunsettled\x12\x1b\n" +
-	"\tlocal_ips\x18\r \x03(\tR\blocalIps\x12\x1f\n" +
-	"\vroutes_pods\x18\x0e \x01(\bR\n" +
-	"routesPods\x128\n" +
+	"\tlocal_ips\x18\r \x03(\tR\blocalIps\x128\n" +
 	"\acallers\x18\x15 \x01(\v2\x1e.causeway.routefeed.v1.CallersR\acallers\x12!\n" +
 	"\fidentity_key\x18\x1e \x01(\tR\videntityKey\x12%\n" +
 	"\x0ebundles_digest\x18\x1f \x01(\tR\rbundlesDigest\x12)\n" +
 	"\x10retiring_tunnels\x18  \x01(\rR\x0fretiringTunnels\x12B\n" +
 	"\tobstacles\x18\x0f \x03(\v2$.causeway.routefeed.v1.FaultObstacleR\tobstacles\x12:\n" +
-	"\x06faults\x18\x10 \x03(\v2\".causeway.routefeed.v1.FaultStatusR\x06faults\x12\x1f\n" +
-	"\vcarries_udp\x18\x11 \x01(\bR\n" +
-	"carriesUdp\x12K\n" +
-	"\x10udp_failed_ports\x18\x12 \x03(\v2!.causeway.routefeed.v1.FailedPortR\x0eudpFailedPorts\x12B\n" +
-	"\rudp_unsettled\x18\x13 \x03(\v2\x1d.causeway.routefeed.v1.SharesR\fudpUnsettled\x12;\n" +
-	"\brequests\x18\x14 \x01(\v2\x1f.causeway.routefeed.v1.RequestsR\brequests\x12'\n" +
-	"\x0fenforces_access\x18\x16 \x01(\bR\x0eenforcesAccess\x12\x16\n" +
-	"\x06fences\x18\x17 \x01(\bR\x06fences\x12:\n" +
-	"\x06checks\x18! \x03(\v2\".causeway.routefeed.v1.CheckResultR\x06checks\x12\x1d\n" +
-	"\n" +
-	"pod_faults\x18( \x01(\bR\tpodFaults\x12A\n" +
+	"\x06faults\x18\x10 \x03(\v2\".causeway.routefeed.v1.FaultStatusR\x06faults\x12;\n" +
+	"\brequests\x18\x14 \x01(\v2\x1f.causeway.routefeed.v1.RequestsR\brequests\x12:\n" +
+	"\x06checks\x18! \x03(\v2\".causeway.routefeed.v1.CheckResultR\x06checks\x12A\n" +
 	"\bdegraded\x18\x18 \x03(\v2%.causeway.routefeed.v1.DegradedTargetR\bdegraded\x12<\n" +
-	"\arelayed\x18\x19 \x03(\v2\".causeway.routefeed.v1.RelayedPathR\arelayed\x12'\n" +
-	"\x0froutes_requests\x18\x1a \x01(\bR\x0eroutesRequests\x12!\n" +
-	"\fdrill_checks\x18) \x01(\bR\vdrillChecks\x12#\n" +
-	"\ranswers_looks\x18* \x01(\bR\fanswersLooks\x127\n" +
+	"\arelayed\x18\x19 \x03(\v2\".causeway.routefeed.v1.RelayedPathR\arelayed\x127\n" +
 	"\x05looks\x18+ \x03(\v2!.causeway.routefeed.v1.LookResultR\x05looks\x122\n" +
 	"\x03cpu\x18, \x01(\v2 .causeway.routefeed.v1.CPUReportR\x03cpu\x126\n" +
 	"\x05pairs\x182 \x03(\v2 .causeway.routefeed.v1.PairCallsR\x05pairs\x12:\n" +
@@ -7681,7 +7516,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05level\x18> \x01(\rR\x05level\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe4\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x0e\x10\x0fJ\x04\b\x11\x10\x14J\x04\b\x16\x10\x17J\x04\b\x17\x10\x18J\x04\b\x1a\x10\x1bJ\x04\b(\x10+\"\xe4\x01\n" +
 	"\tPairCalls\x12\x16\n" +
 	"\x06caller\x18\x01 \x01(\tR\x06caller\x126\n" +
 	"\x04port\x18\x02 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x18\n" +
@@ -7799,10 +7634,9 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04sent\x18\x04 \x01(\rR\x04sent\x12\x16\n" +
 	"\x06failed\x18\x05 \x01(\rR\x06failed\x12\x18\n" +
 	"\afinding\x18\x06 \x01(\tR\afinding\x12\x18\n" +
-	"\apending\x18\a \x01(\bR\apending\"~\n" +
+	"\apending\x18\a \x01(\bR\apending\"E\n" +
 	"\x05Calls\x126\n" +
-	"\x05ports\x18\x01 \x03(\v2 .causeway.routefeed.v1.PortCallsR\x05ports\x12=\n" +
-	"\tudp_ports\x18\x02 \x03(\v2 .causeway.routefeed.v1.PortCallsR\budpPorts\"\x9f\x02\n" +
+	"\x05ports\x18\x01 \x03(\v2 .causeway.routefeed.v1.PortCallsR\x05portsJ\x04\b\x02\x10\x03\"\x9f\x02\n" +
 	"\tPortCalls\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1a\n" +
 	"\boutcomes\x18\x02 \x01(\rR\boutcomes\x12\x16\n" +
@@ -7812,10 +7646,9 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x04late\x18\x05 \x01(\rR\x04late\x12\x1c\n" +
 	"\tresponses\x18\x06 \x01(\rR\tresponses\x12%\n" +
 	"\x0elate_responses\x18\a \x01(\rR\rlateResponses\x12.\n" +
-	"\x13slowest_response_us\x18\b \x01(\x04R\x11slowestResponseUs\"y\n" +
+	"\x13slowest_response_us\x18\b \x01(\x04R\x11slowestResponseUs\"B\n" +
 	"\x04Uses\x124\n" +
-	"\x05ports\x18\x01 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\x05ports\x12;\n" +
-	"\tudp_ports\x18\x02 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\budpPorts\"\x8c\x01\n" +
+	"\x05ports\x18\x01 \x03(\v2\x1e.causeway.routefeed.v1.PortUseR\x05portsJ\x04\b\x02\x10\x03\"\x8c\x01\n" +
 	"\aPortUse\x126\n" +
 	"\x04port\x18\x01 \x01(\v2\".causeway.routefeed.v1.ServicePortR\x04port\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\rR\binFlight\x12\x14\n" +
@@ -8052,129 +7885,120 @@ var file_feedpb_feed_proto_depIdxs = []int32{
 	24,  // 41: causeway.routefeed.v1.Delta.place:type_name -> causeway.routefeed.v1.Place
 	43,  // 42: causeway.routefeed.v1.Delta.pod_routes:type_name -> causeway.routefeed.v1.PodRoute
 	45,  // 43: causeway.routefeed.v1.Delta.removed_pod_routes:type_name -> causeway.routefeed.v1.PodPort
-	27,  // 44: causeway.routefeed.v1.Delta.udp_routes:type_name -> causeway.routefeed.v1.Route
-	21,  // 45: causeway.routefeed.v1.Delta.removed_udp_routes:type_name -> causeway.routefeed.v1.ServicePort
-	48,  // 46: causeway.routefeed.v1.Delta.udp_served:type_name -> causeway.routefeed.v1.Served
-	21,  // 47: causeway.routefeed.v1.Delta.removed_udp_served:type_name -> causeway.routefeed.v1.ServicePort
-	17,  // 48: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
-	16,  // 49: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
-	48,  // 50: causeway.routefeed.v1.Delta.guarded_served:type_name -> causeway.routefeed.v1.Served
-	14,  // 51: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
-	16,  // 52: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
-	86,  // 53: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
-	16,  // 54: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
-	18,  // 55: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
-	19,  // 56: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
-	20,  // 57: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
-	22,  // 58: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
-	24,  // 59: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
-	6,   // 60: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
-	21,  // 61: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
-	46,  // 62: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
-	25,  // 63: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
-	40,  // 64: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
-	46,  // 65: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
-	6,   // 66: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
-	38,  // 67: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
-	28,  // 68: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
-	29,  // 69: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
-	32,  // 70: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	31,  // 71: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
-	30,  // 72: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 73: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 74: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 75: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
-	30,  // 76: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
-	21,  // 77: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
-	32,  // 78: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
-	33,  // 79: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	33,  // 80: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
-	35,  // 81: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
-	36,  // 82: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
-	37,  // 83: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
-	34,  // 84: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
-	34,  // 85: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
-	36,  // 86: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
-	21,  // 87: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
-	42,  // 88: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
-	41,  // 89: causeway.routefeed.v1.HTTPPolicy.reads:type_name -> causeway.routefeed.v1.HTTPRead
-	44,  // 90: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
-	27,  // 91: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
-	21,  // 92: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	44,  // 93: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
-	47,  // 94: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
-	21,  // 95: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
-	25,  // 96: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
-	87,  // 97: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
-	50,  // 98: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
-	49,  // 99: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
-	39,  // 100: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
-	50,  // 101: causeway.routefeed.v1.Served.primary_check:type_name -> causeway.routefeed.v1.HealthCheck
-	16,  // 102: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
-	11,  // 103: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
-	73,  // 104: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
-	74,  // 105: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	88,  // 106: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
-	71,  // 107: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
-	69,  // 108: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
-	66,  // 109: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
-	65,  // 110: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
-	62,  // 111: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
-	63,  // 112: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
-	64,  // 113: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
-	74,  // 114: causeway.routefeed.v1.Report.udp_failed_ports:type_name -> causeway.routefeed.v1.FailedPort
-	65,  // 115: causeway.routefeed.v1.Report.udp_unsettled:type_name -> causeway.routefeed.v1.Shares
-	75,  // 116: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
-	51,  // 117: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
-	59,  // 118: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
-	58,  // 119: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
-	57,  // 120: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
-	54,  // 121: causeway.routefeed.v1.Report.cpu:type_name -> causeway.routefeed.v1.CPUReport
-	53,  // 122: causeway.routefeed.v1.Report.pairs:type_name -> causeway.routefeed.v1.PairCalls
-	79,  // 123: causeway.routefeed.v1.Report.outliers:type_name -> causeway.routefeed.v1.Outlier
-	80,  // 124: causeway.routefeed.v1.Report.pools:type_name -> causeway.routefeed.v1.OpenConnections
-	21,  // 125: causeway.routefeed.v1.PairCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	56,  // 126: causeway.routefeed.v1.CPUReport.shed:type_name -> causeway.routefeed.v1.ShedCalls
-	55,  // 127: causeway.routefeed.v1.CPUReport.paced:type_name -> causeway.routefeed.v1.PacedPort
-	21,  // 128: causeway.routefeed.v1.PacedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 129: causeway.routefeed.v1.ShedCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 130: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
-	68,  // 131: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
-	21,  // 132: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
-	60,  // 133: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
-	61,  // 134: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
-	21,  // 135: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
-	89,  // 136: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
-	21,  // 137: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
-	67,  // 138: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
-	68,  // 139: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
-	70,  // 140: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
-	70,  // 141: causeway.routefeed.v1.Calls.udp_ports:type_name -> causeway.routefeed.v1.PortCalls
-	21,  // 142: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
-	72,  // 143: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
-	72,  // 144: causeway.routefeed.v1.Uses.udp_ports:type_name -> causeway.routefeed.v1.PortUse
-	21,  // 145: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
-	60,  // 146: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
-	21,  // 147: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
-	76,  // 148: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
-	21,  // 149: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
-	77,  // 150: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
-	81,  // 151: causeway.routefeed.v1.TargetRequests.split:type_name -> causeway.routefeed.v1.Split
-	78,  // 152: causeway.routefeed.v1.TargetRequests.outcomes:type_name -> causeway.routefeed.v1.Outcomes
-	21,  // 153: causeway.routefeed.v1.Outlier.port:type_name -> causeway.routefeed.v1.ServicePort
-	21,  // 154: causeway.routefeed.v1.OpenConnections.port:type_name -> causeway.routefeed.v1.ServicePort
-	82,  // 155: causeway.routefeed.v1.Split.gateways:type_name -> causeway.routefeed.v1.Times
-	82,  // 156: causeway.routefeed.v1.Split.link:type_name -> causeway.routefeed.v1.Times
-	82,  // 157: causeway.routefeed.v1.Split.pod:type_name -> causeway.routefeed.v1.Times
-	13,  // 158: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	13,  // 159: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
-	0,   // 160: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
-	1,   // 161: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
-	161, // [161:162] is the sub-list for method output_type
-	160, // [160:161] is the sub-list for method input_type
-	160, // [160:160] is the sub-list for extension type_name
-	160, // [160:160] is the sub-list for extension extendee
-	0,   // [0:160] is the sub-list for field type_name
+	17,  // 44: causeway.routefeed.v1.Delta.access:type_name -> causeway.routefeed.v1.Access
+	16,  // 45: causeway.routefeed.v1.Delta.removed_access:type_name -> causeway.routefeed.v1.ServiceName
+	14,  // 46: causeway.routefeed.v1.Delta.service_health:type_name -> causeway.routefeed.v1.ServiceHealth
+	16,  // 47: causeway.routefeed.v1.Delta.removed_service_health:type_name -> causeway.routefeed.v1.ServiceName
+	86,  // 48: causeway.routefeed.v1.Delta.replicas:type_name -> causeway.routefeed.v1.Delta.ReplicasEntry
+	16,  // 49: causeway.routefeed.v1.Access.service:type_name -> causeway.routefeed.v1.ServiceName
+	18,  // 50: causeway.routefeed.v1.Access.policies:type_name -> causeway.routefeed.v1.AccessPolicy
+	19,  // 51: causeway.routefeed.v1.AccessPolicy.allow:type_name -> causeway.routefeed.v1.AccessRule
+	20,  // 52: causeway.routefeed.v1.AccessRule.callers:type_name -> causeway.routefeed.v1.AccessCaller
+	22,  // 53: causeway.routefeed.v1.Peer.gateways:type_name -> causeway.routefeed.v1.GatewayAddress
+	24,  // 54: causeway.routefeed.v1.Peer.place:type_name -> causeway.routefeed.v1.Place
+	6,   // 55: causeway.routefeed.v1.Residency.fence:type_name -> causeway.routefeed.v1.Fence
+	21,  // 56: causeway.routefeed.v1.Route.port:type_name -> causeway.routefeed.v1.ServicePort
+	46,  // 57: causeway.routefeed.v1.Route.tiers:type_name -> causeway.routefeed.v1.Tier
+	25,  // 58: causeway.routefeed.v1.Route.residencies:type_name -> causeway.routefeed.v1.Residency
+	40,  // 59: causeway.routefeed.v1.Route.http:type_name -> causeway.routefeed.v1.HTTPPolicy
+	46,  // 60: causeway.routefeed.v1.Route.guarded_tiers:type_name -> causeway.routefeed.v1.Tier
+	6,   // 61: causeway.routefeed.v1.Route.fence:type_name -> causeway.routefeed.v1.Fence
+	38,  // 62: causeway.routefeed.v1.Route.degraded:type_name -> causeway.routefeed.v1.DegradedPolicy
+	28,  // 63: causeway.routefeed.v1.Route.http_rules:type_name -> causeway.routefeed.v1.HTTPRule
+	29,  // 64: causeway.routefeed.v1.HTTPRule.match:type_name -> causeway.routefeed.v1.HTTPMatch
+	32,  // 65: causeway.routefeed.v1.HTTPRule.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	31,  // 66: causeway.routefeed.v1.HTTPRule.backends:type_name -> causeway.routefeed.v1.HTTPBackend
+	30,  // 67: causeway.routefeed.v1.HTTPMatch.path:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 68: causeway.routefeed.v1.HTTPMatch.headers:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 69: causeway.routefeed.v1.HTTPMatch.query:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 70: causeway.routefeed.v1.HTTPMatch.grpc_service:type_name -> causeway.routefeed.v1.TextMatch
+	30,  // 71: causeway.routefeed.v1.HTTPMatch.grpc_method:type_name -> causeway.routefeed.v1.TextMatch
+	21,  // 72: causeway.routefeed.v1.HTTPBackend.port:type_name -> causeway.routefeed.v1.ServicePort
+	32,  // 73: causeway.routefeed.v1.HTTPBackend.filters:type_name -> causeway.routefeed.v1.HTTPFilters
+	33,  // 74: causeway.routefeed.v1.HTTPFilters.request_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	33,  // 75: causeway.routefeed.v1.HTTPFilters.response_headers:type_name -> causeway.routefeed.v1.HeaderChanges
+	35,  // 76: causeway.routefeed.v1.HTTPFilters.redirect:type_name -> causeway.routefeed.v1.HTTPRedirect
+	36,  // 77: causeway.routefeed.v1.HTTPFilters.rewrite:type_name -> causeway.routefeed.v1.URLChange
+	37,  // 78: causeway.routefeed.v1.HTTPFilters.mirrors:type_name -> causeway.routefeed.v1.HTTPMirror
+	34,  // 79: causeway.routefeed.v1.HeaderChanges.set:type_name -> causeway.routefeed.v1.HeaderField
+	34,  // 80: causeway.routefeed.v1.HeaderChanges.add:type_name -> causeway.routefeed.v1.HeaderField
+	36,  // 81: causeway.routefeed.v1.HTTPRedirect.url:type_name -> causeway.routefeed.v1.URLChange
+	21,  // 82: causeway.routefeed.v1.HTTPMirror.port:type_name -> causeway.routefeed.v1.ServicePort
+	42,  // 83: causeway.routefeed.v1.HTTPPolicy.retries:type_name -> causeway.routefeed.v1.HTTPRetries
+	41,  // 84: causeway.routefeed.v1.HTTPPolicy.reads:type_name -> causeway.routefeed.v1.HTTPRead
+	44,  // 85: causeway.routefeed.v1.PodRoute.pod:type_name -> causeway.routefeed.v1.PodID
+	27,  // 86: causeway.routefeed.v1.PodRoute.route:type_name -> causeway.routefeed.v1.Route
+	21,  // 87: causeway.routefeed.v1.PodPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	44,  // 88: causeway.routefeed.v1.PodPort.pod:type_name -> causeway.routefeed.v1.PodID
+	47,  // 89: causeway.routefeed.v1.Tier.targets:type_name -> causeway.routefeed.v1.Target
+	21,  // 90: causeway.routefeed.v1.Served.port:type_name -> causeway.routefeed.v1.ServicePort
+	25,  // 91: causeway.routefeed.v1.Served.residencies:type_name -> causeway.routefeed.v1.Residency
+	87,  // 92: causeway.routefeed.v1.Served.pods:type_name -> causeway.routefeed.v1.Served.PodsEntry
+	50,  // 93: causeway.routefeed.v1.Served.check:type_name -> causeway.routefeed.v1.HealthCheck
+	49,  // 94: causeway.routefeed.v1.Served.zones:type_name -> causeway.routefeed.v1.ServedZone
+	39,  // 95: causeway.routefeed.v1.Served.degraded:type_name -> causeway.routefeed.v1.PodPolicy
+	50,  // 96: causeway.routefeed.v1.Served.primary_check:type_name -> causeway.routefeed.v1.HealthCheck
+	16,  // 97: causeway.routefeed.v1.CheckResult.service:type_name -> causeway.routefeed.v1.ServiceName
+	11,  // 98: causeway.routefeed.v1.Report.applied:type_name -> causeway.routefeed.v1.TableVersion
+	73,  // 99: causeway.routefeed.v1.Report.paths:type_name -> causeway.routefeed.v1.Path
+	74,  // 100: causeway.routefeed.v1.Report.failed_ports:type_name -> causeway.routefeed.v1.FailedPort
+	88,  // 101: causeway.routefeed.v1.Report.trust_errors:type_name -> causeway.routefeed.v1.Report.TrustErrorsEntry
+	71,  // 102: causeway.routefeed.v1.Report.uses:type_name -> causeway.routefeed.v1.Uses
+	69,  // 103: causeway.routefeed.v1.Report.calls:type_name -> causeway.routefeed.v1.Calls
+	66,  // 104: causeway.routefeed.v1.Report.drills:type_name -> causeway.routefeed.v1.DrillReading
+	65,  // 105: causeway.routefeed.v1.Report.unsettled:type_name -> causeway.routefeed.v1.Shares
+	62,  // 106: causeway.routefeed.v1.Report.callers:type_name -> causeway.routefeed.v1.Callers
+	63,  // 107: causeway.routefeed.v1.Report.obstacles:type_name -> causeway.routefeed.v1.FaultObstacle
+	64,  // 108: causeway.routefeed.v1.Report.faults:type_name -> causeway.routefeed.v1.FaultStatus
+	75,  // 109: causeway.routefeed.v1.Report.requests:type_name -> causeway.routefeed.v1.Requests
+	51,  // 110: causeway.routefeed.v1.Report.checks:type_name -> causeway.routefeed.v1.CheckResult
+	59,  // 111: causeway.routefeed.v1.Report.degraded:type_name -> causeway.routefeed.v1.DegradedTarget
+	58,  // 112: causeway.routefeed.v1.Report.relayed:type_name -> causeway.routefeed.v1.RelayedPath
+	57,  // 113: causeway.routefeed.v1.Report.looks:type_name -> causeway.routefeed.v1.LookResult
+	54,  // 114: causeway.routefeed.v1.Report.cpu:type_name -> causeway.routefeed.v1.CPUReport
+	53,  // 115: causeway.routefeed.v1.Report.pairs:type_name -> causeway.routefeed.v1.PairCalls
+	79,  // 116: causeway.routefeed.v1.Report.outliers:type_name -> causeway.routefeed.v1.Outlier
+	80,  // 117: causeway.routefeed.v1.Report.pools:type_name -> causeway.routefeed.v1.OpenConnections
+	21,  // 118: causeway.routefeed.v1.PairCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	56,  // 119: causeway.routefeed.v1.CPUReport.shed:type_name -> causeway.routefeed.v1.ShedCalls
+	55,  // 120: causeway.routefeed.v1.CPUReport.paced:type_name -> causeway.routefeed.v1.PacedPort
+	21,  // 121: causeway.routefeed.v1.PacedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 122: causeway.routefeed.v1.ShedCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 123: causeway.routefeed.v1.LookResult.port:type_name -> causeway.routefeed.v1.ServicePort
+	68,  // 124: causeway.routefeed.v1.LookResult.check:type_name -> causeway.routefeed.v1.StandbyCheck
+	21,  // 125: causeway.routefeed.v1.DegradedTarget.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 126: causeway.routefeed.v1.DegradedTarget.evidence:type_name -> causeway.routefeed.v1.Degradation
+	61,  // 127: causeway.routefeed.v1.Degradation.veto:type_name -> causeway.routefeed.v1.Veto
+	21,  // 128: causeway.routefeed.v1.Shares.port:type_name -> causeway.routefeed.v1.ServicePort
+	89,  // 129: causeway.routefeed.v1.Shares.clusters:type_name -> causeway.routefeed.v1.Shares.ClustersEntry
+	21,  // 130: causeway.routefeed.v1.DrillReading.port:type_name -> causeway.routefeed.v1.ServicePort
+	67,  // 131: causeway.routefeed.v1.DrillReading.answers:type_name -> causeway.routefeed.v1.DrillAnswers
+	68,  // 132: causeway.routefeed.v1.DrillReading.checks:type_name -> causeway.routefeed.v1.StandbyCheck
+	70,  // 133: causeway.routefeed.v1.Calls.ports:type_name -> causeway.routefeed.v1.PortCalls
+	21,  // 134: causeway.routefeed.v1.PortCalls.port:type_name -> causeway.routefeed.v1.ServicePort
+	72,  // 135: causeway.routefeed.v1.Uses.ports:type_name -> causeway.routefeed.v1.PortUse
+	21,  // 136: causeway.routefeed.v1.PortUse.port:type_name -> causeway.routefeed.v1.ServicePort
+	60,  // 137: causeway.routefeed.v1.Path.degraded:type_name -> causeway.routefeed.v1.Degradation
+	21,  // 138: causeway.routefeed.v1.FailedPort.port:type_name -> causeway.routefeed.v1.ServicePort
+	76,  // 139: causeway.routefeed.v1.Requests.ports:type_name -> causeway.routefeed.v1.PortRequests
+	21,  // 140: causeway.routefeed.v1.PortRequests.port:type_name -> causeway.routefeed.v1.ServicePort
+	77,  // 141: causeway.routefeed.v1.PortRequests.targets:type_name -> causeway.routefeed.v1.TargetRequests
+	81,  // 142: causeway.routefeed.v1.TargetRequests.split:type_name -> causeway.routefeed.v1.Split
+	78,  // 143: causeway.routefeed.v1.TargetRequests.outcomes:type_name -> causeway.routefeed.v1.Outcomes
+	21,  // 144: causeway.routefeed.v1.Outlier.port:type_name -> causeway.routefeed.v1.ServicePort
+	21,  // 145: causeway.routefeed.v1.OpenConnections.port:type_name -> causeway.routefeed.v1.ServicePort
+	82,  // 146: causeway.routefeed.v1.Split.gateways:type_name -> causeway.routefeed.v1.Times
+	82,  // 147: causeway.routefeed.v1.Split.link:type_name -> causeway.routefeed.v1.Times
+	82,  // 148: causeway.routefeed.v1.Split.pod:type_name -> causeway.routefeed.v1.Times
+	13,  // 149: causeway.routefeed.v1.Table.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	13,  // 150: causeway.routefeed.v1.Delta.ReplicasEntry.value:type_name -> causeway.routefeed.v1.Replica
+	0,   // 151: causeway.routefeed.v1.RouteFeed.Feed:input_type -> causeway.routefeed.v1.GatewayMessage
+	1,   // 152: causeway.routefeed.v1.RouteFeed.Feed:output_type -> causeway.routefeed.v1.OperatorMessage
+	152, // [152:153] is the sub-list for method output_type
+	151, // [151:152] is the sub-list for method input_type
+	151, // [151:151] is the sub-list for extension type_name
+	151, // [151:151] is the sub-list for extension extendee
+	0,   // [0:151] is the sub-list for field type_name
 }
 
 func init() { file_feedpb_feed_proto_init() }

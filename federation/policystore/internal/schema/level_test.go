@@ -2,32 +2,32 @@ package schema
 
 import (
 	"bytes"
-	"regexp"
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
 )
 
 func TestARegistrationHasTheLevelOfItsLastLeader(t *testing.T) {
-	current, err := EncodeMember(federation.Member{InstanceID: "a", Epoch: 7, Level: federation.CurrentLevel}, nil)
-	if err != nil {
-		t.Fatal(err)
+	encode := func(level federation.Level) []byte {
+		value, err := EncodeMember(federation.Member{InstanceID: "a", Epoch: 7, Level: level}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return value
 	}
-	// A leader writes its epoch into the fields that it knows, and keeps the others.
-	next := bytes.ReplaceAll(current, []byte(`poch":7`), []byte(`poch":8`))
-	keeping := func(fields string) []byte {
-		return regexp.MustCompile(`("(?:`+fields+`)Epoch"):8`).ReplaceAll(next, []byte("$1:7"))
-	}
+	current := encode(federation.CurrentLevel)
 	for name, c := range map[string]struct {
 		value []byte
 		want  federation.Level
 	}{
-		"this release":        {current, federation.CurrentLevel},
-		"a rollback to 0.9.0": {keeping("level"), 9},
-		"a rollback to 0.8.0": {keeping("level|near|cookies"), 0},
+		"this release":              {current, federation.CurrentLevel},
+		"the latest release":        {encode(federation.MinLevel), federation.MinLevel},
+		"a lower level":             {encode(federation.MinLevel - 1), federation.MinLevel - 1},
+		"no level":                  {encode(0), 0},
+		"an earlier leader's level": {bytes.Replace(current, []byte(`"epoch":7`), []byte(`"epoch":8`), 1), 0},
 	} {
 		m, err := DecodeMember(Ref{}, c.value)
-		if err != nil || m.Level != c.want || m.Outdated() != (c.want == 0) {
+		if err != nil || m.Level != c.want || m.Outdated() != (c.want < federation.MinLevel) {
 			t.Errorf("%s: level %d, outdated: %t, %v", name, m.Level, m.Outdated(), err)
 		}
 	}

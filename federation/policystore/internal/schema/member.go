@@ -20,10 +20,9 @@ type memberValue struct {
 	APIServerLost bool `json:"apiServerLost"`
 	// Epoch is, too.
 	Epoch uint64 `json:"epoch"`
-	// Level counts only while LevelEpoch is the Epoch: the leader of an older release keeps the fields that it does not know.
+	// Level counts only while LevelEpoch is the Epoch: a stored value may have kept both fields from an earlier leader.
 	Level      federation.Level `json:"level,omitempty"`
 	LevelEpoch uint64           `json:"levelEpoch,omitempty"`
-	capabilityFlags
 	// TransitEpoch is the Epoch while the cluster relays tunnels.
 	TransitEpoch *uint64 `json:"transitEpoch,omitempty"`
 	// LeaseLostEpoch is the same for a leader that has lost only its Lease.
@@ -31,34 +30,6 @@ type memberValue struct {
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
 	Trust      json.RawMessage `json:"trust,omitempty"`
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
-}
-
-// capabilityFlags are what release 0.9.0 reads in place of a level. Each is the epoch of the last leader that has had the capability.
-type capabilityFlags struct {
-	Admissions  uint64 `json:"admissionsEpoch,omitempty"`
-	ExportRules uint64 `json:"exportRulesEpoch,omitempty"`
-	Removals    uint64 `json:"removalsEpoch,omitempty"`
-	Charter     uint64 `json:"charterEpoch,omitempty"`
-	Promotions  uint64 `json:"promotionsEpoch,omitempty"`
-	Moves       uint64 `json:"movesEpoch,omitempty"`
-	Sessions    uint64 `json:"sessionsEpoch,omitempty"`
-	Cookies     uint64 `json:"cookiesEpoch,omitempty"`
-	Near        uint64 `json:"nearEpoch,omitempty"`
-	Fences      uint64 `json:"fencesEpoch,omitempty"`
-	PodFaults   uint64 `json:"podFaultsEpoch,omitempty"`
-	DrillChecks uint64 `json:"drillChecksEpoch,omitempty"`
-}
-
-func allFlags(epoch uint64) capabilityFlags {
-	return capabilityFlags{epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch, epoch}
-}
-
-func (v *memberValue) level() federation.Level {
-	stated := v.Level
-	if v.LevelEpoch != v.Epoch {
-		stated = 0
-	}
-	return federation.LevelOf(stated, v.Epoch != 0 && v.capabilityFlags == allFlags(v.Epoch))
 }
 
 type gatewayValue struct {
@@ -73,8 +44,8 @@ func memberToValue(m federation.Member) memberValue {
 		header: header{schemaVersion}, Region: m.Region, Zone: m.Zone, Jurisdiction: m.Jurisdiction, TrustDomain: m.TrustDomain,
 		InstanceID: m.InstanceID, Gateways: []gatewayValue{}, APIServerLost: m.APIServerLost, Epoch: m.Epoch,
 	}
-	if m.Level >= federation.MinLevel {
-		v.Level, v.LevelEpoch, v.capabilityFlags = m.Level, m.Epoch, allFlags(m.Epoch)
+	if m.Level != 0 {
+		v.Level, v.LevelEpoch = m.Level, m.Epoch
 	}
 	if m.Trust != "" {
 		v.Trust, v.TrustEpoch = json.RawMessage(m.Trust), m.Epoch
@@ -124,9 +95,12 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 	}
 	m := federation.Member{
 		Name: r.Cluster, Region: v.Region, Zone: v.Zone, Jurisdiction: v.Jurisdiction,
-		TrustDomain: v.TrustDomain, InstanceID: v.InstanceID, APIServerLost: v.APIServerLost, Epoch: v.Epoch, Level: v.level(),
+		TrustDomain: v.TrustDomain, InstanceID: v.InstanceID, APIServerLost: v.APIServerLost, Epoch: v.Epoch,
 		Transit:   v.Epoch != 0 && v.TransitEpoch != nil && *v.TransitEpoch == v.Epoch,
 		LeaseLost: v.Epoch != 0 && v.LeaseLostEpoch != nil && *v.LeaseLostEpoch == v.Epoch,
+	}
+	if v.LevelEpoch == v.Epoch {
+		m.Level = v.Level
 	}
 	if v.TrustEpoch == v.Epoch {
 		m.Trust = string(v.Trust)
