@@ -14,8 +14,7 @@ type Audience struct {
 	NeedsCallers bool
 	// Guarded says that calls must pass gateways that know access rules.
 	Guarded bool
-	// HidePods keeps the pods of a headless export from releases that ignore Guarded, and would give
-	// their clients the pods' own addresses.
+	// HidePods has no effect. Stored exports may have it.
 	HidePods bool
 	// Shares says that the exporter has enforced policies, which it shares with the other exporters.
 	Shares bool `json:",omitempty"`
@@ -38,9 +37,6 @@ func (a *Audience) SharesRules() bool { return a != nil && a.Shares }
 
 // IsIsolated returns Isolated.
 func (a *Audience) IsIsolated() bool { return a != nil && a.Isolated }
-
-// Narrows says whether the rules may refuse some caller of a member.
-func (a *Audience) Narrows() bool { return a.IsGuarded() && (a.Restricted || a.NeedsCallers) }
 
 // Equal says whether two differ in nothing; nil equals only nil.
 func (a *Audience) Equal(o *Audience) bool {

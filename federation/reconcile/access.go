@@ -45,9 +45,9 @@ type accessRules struct {
 	// Pending says that the policies have not been read in this leader term.
 	Pending bool
 	// Unreadable is as in AccessPolicies.
-	Unreadable        string
-	policies          *AccessPolicies // nil where no controller provides any
-	defaultDeny, flat bool
+	Unreadable  string
+	policies    *AccessPolicies // nil where no controller provides any
+	defaultDeny bool
 	// self is empty until the store has been read.
 	self federation.ClusterName
 	// saved says that the exports and their shared rules are from the saved copy of an earlier process.
@@ -63,7 +63,7 @@ func accessOf(r *round) Access {
 		a.Pending, a.Unreadable = p.Epoch == 0 || p.Epoch != r.Epoch, p.Unreadable
 	}
 	if r.Spec != nil {
-		a.defaultDeny, a.flat = r.Spec.DenyByDefault, r.Spec.FlatPodNetwork
+		a.defaultDeny = r.Spec.DenyByDefault
 	}
 	if r.informed() {
 		a.self, a.exports, a.shared, a.saved = r.self, r.stored.Exports, r.stored.SharedAccess, r.stored.Kept
@@ -84,7 +84,7 @@ func (a *Access) hasPolicies() bool {
 
 // same compares all but what the store has of single services.
 func (a *Access) same(o *Access) bool {
-	return a.self == o.self && a.saved == o.saved && a.Pending == o.Pending && a.policies == o.policies && a.defaultDeny == o.defaultDeny && a.flat == o.flat && maps.Equal(a.members, o.members)
+	return a.self == o.self && a.saved == o.saved && a.Pending == o.Pending && a.policies == o.policies && a.defaultDeny == o.defaultDeny && maps.Equal(a.members, o.members)
 }
 
 // sameService says whether the store has the same of a service. It replaces a list that changes.
@@ -122,7 +122,7 @@ func (a *Access) Inherited(service federation.ServiceName, published *federation
 	}
 	stored := a.service(service)
 	if a.saved {
-		// The copy of 0.9.0 has the exports that announce rules, but not the rules. What it has served stays open until the store is read.
+		// A saved copy may have the exports that announce rules, but not the rules. What was served stays open until the store is read.
 		stored.Exports = nil
 	}
 	return stored.Inherited(a.self)
@@ -197,8 +197,8 @@ func (a *Access) Audience(service federation.ServiceName, published *federation.
 	}
 	audience = &federation.Audience{
 		Restricted: !rules.Admits(access.EveryCluster, ""), NeedsCallers: rules.NeedsCallers(),
-		Guarded: rules.Guarded(), HidePods: rules.Guarded() && a.flat,
-		Shares: len(a.enforced(service)) > 0, RulesOf: access.Owners(a.Inherited(service, published)), Isolated: published.IsIsolated(),
+		Guarded: rules.Guarded(),
+		Shares:  len(a.enforced(service)) > 0, RulesOf: access.Owners(a.Inherited(service, published)), Isolated: published.IsIsolated(),
 	}
 	for _, name := range slices.Sorted(maps.Keys(a.members)) {
 		if audience.Restricted && rules.Admits(name, a.members[name]) {

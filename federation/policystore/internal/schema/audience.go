@@ -6,7 +6,7 @@ import "github.com/causeway-mesh/causeway/federation"
 // written: encodeValue keeps the old value of one that is left out.
 type accessValue struct {
 	Audience *audienceValue `json:"audience"`
-	// HiddenPods take the place of "pods" if the audience hides them.
+	// HiddenPods take the place of "pods" in some stored values. They are written as null.
 	HiddenPods []podSetValue `json:"hiddenPods"`
 }
 
@@ -21,16 +21,8 @@ type audienceValue struct {
 	Isolated     bool                     `json:"isolated,omitempty"`
 }
 
-// setAudience must follow the setting of the pods.
-func (v *exportValue) setAudience(a *federation.Audience) {
-	v.Audience = (*audienceValue)(a)
-	if a != nil && a.HidePods {
-		v.HiddenPods, v.Pods = v.Pods, nil
-	}
-}
-
-// readAudience puts hidden pods back, and so must precede the reading of the pods. An export that has
-// both kinds was last written by a release that preserves "hiddenPods" without knowing it.
+// readAudience puts hidden pods back, and so must precede the reading of the pods. A stored export may have
+// both kinds, and its hidden pods are then stale.
 func (v *exportValue) readAudience() *federation.Audience {
 	if len(v.Pods) == 0 {
 		v.Pods = v.HiddenPods

@@ -1,14 +1,14 @@
 package schema
 
 import (
-	"encoding/json"
+	"bytes"
 	"reflect"
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-func TestAnAudienceComesBackIsTakenBackAndHidesPodsFromEarlierReleases(t *testing.T) {
+func TestAnAudienceComesBackAndIsTakenBack(t *testing.T) {
 	var held []byte
 	for _, audience := range []*federation.Audience{
 		{Restricted: true, Clusters: []federation.ClusterName{"b"}, NeedsCallers: true, Guarded: true},
@@ -25,13 +25,17 @@ func TestAnAudienceComesBackIsTakenBackAndHidesPodsFromEarlierReleases(t *testin
 		if got, err := DecodeExport(exportRef, held); err != nil || !reflect.DeepEqual(got, x) {
 			t.Errorf("%+v came back as %+v with %d sets of pods; error %v", audience, got.Audience, len(got.Pods), err)
 		}
-		var earlier struct {
-			header
-			serviceValue
-		}
-		hidden := audience != nil && audience.HidePods
-		if err := json.Unmarshal(held, &earlier); err != nil || earlier.SchemaVersion != 1 || (len(earlier.Pods) == 0) != hidden {
-			t.Errorf("%+v: an earlier release reads version %d and %d sets of pods; error %v", audience, earlier.SchemaVersion, len(earlier.Pods), err)
-		}
+	}
+}
+
+func TestHiddenPodsOfAStoredExportAreReadAndThenCleared(t *testing.T) {
+	stored := []byte(`{"schemaVersion":1,"order":1,"audience":{"guarded":true,"hidePods":true},"hiddenPods":[{"pods":[{"hostname":"db-0","addresses":["10.0.0.1"]}]}]}`)
+	x, err := DecodeExport(exportRef, stored)
+	if err != nil || len(x.Pods) != 1 {
+		t.Fatalf("%+v, %v", x, err)
+	}
+	x.Pods = nil
+	if next, err := EncodeExport(x, stored); err != nil || bytes.Contains(next, []byte("db-0")) {
+		t.Errorf("without its pods, the export is written as %s, %v", next, err)
 	}
 }

@@ -37,7 +37,7 @@ type portValue struct {
 func exportToValue(e federation.Export) exportValue {
 	v := exportValue{header: header{schemaVersion}, Order: e.Order, Ports: []portValue{}, EarlyData: e.EarlyData, Headless: e.Headless, Labels: e.Labels, Residency: exportResidencyToValue(e.Residency, e.Fence)}
 	v.serviceValue, v.KeptLabels = serviceToValue(e), e.KeptLabels
-	v.setAudience(e.Audience)
+	v.Audience = (*audienceValue)(e.Audience)
 	if !e.Created.IsZero() {
 		v.Created = e.Created.Unix()
 	}

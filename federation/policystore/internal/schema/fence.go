@@ -18,7 +18,7 @@ type activeValue struct {
 	Halted    bool   `json:"halted,omitempty"`
 }
 
-// instanceValue names its cluster, because an author of an earlier release keeps it through a promotion.
+// instanceValue names its cluster, because a stored value may have kept it through a promotion.
 type instanceValue struct {
 	Cluster    federation.ClusterName `json:"cluster"`
 	InstanceID string                 `json:"instanceID"`
@@ -78,21 +78,21 @@ func leaseOf(milliseconds int64) time.Duration {
 	return time.Duration(min(max(milliseconds, 0), federation.MaxActiveLease.Milliseconds())) * time.Millisecond
 }
 
-// fenceValue lies inside an export's residency. A release that cannot fence does not understand that
-// residency, and so neither serves nor calls the service.
+// fenceValue lies inside an export's residency. A reader that does not understand it neither serves nor calls the service.
 type fenceValue struct {
 	State    federation.FenceState `json:"state"`
 	Term     uint64                `json:"term"`
 	LastHeld uint64                `json:"lastHeld"`
 	LeaseMS  int64                 `json:"leaseMS"`
 
-	// First stands for promotion 1. Release 0.9.0 reads a policy without a number as 0, and would close if an exporter stated 1.
-	First     bool                 `json:"first,omitempty"`
 	Promotion uint32               `json:"promotion,omitempty"`
 	Lacks     federation.FenceLack `json:"lacks,omitempty"`
-	// Primary narrows a lack of the lease to one of a primary. Release 0.9.0 would take an unknown lack for none, and report the cluster as open.
-	Primary bool   `json:"primary,omitempty"`
-	Answer  string `json:"answer,omitempty"`
+	Answer    string               `json:"answer,omitempty"`
+
+	// First and Primary are only read. Stored values may have First for promotion 1, and Primary beside a lack of the lease
+	// for that of a primary.
+	First   bool `json:"first,omitempty"`
+	Primary bool `json:"primary,omitempty"`
 }
 
 // maxTerm leaves room for every later claim.
@@ -100,17 +100,11 @@ const maxTerm = 1 << 53
 
 func exportResidencyToValue(r federation.Residency, f federation.Fence) json.RawMessage {
 	if !f.IsSet() {
-		return residencyToValue(r, false)
+		return residencyToValue(r)
 	}
 	fields := map[string]json.RawMessage{}
-	_ = json.Unmarshal(residencyToValue(r, false), &fields) // it fails only for none
+	_ = json.Unmarshal(residencyToValue(r), &fields) // it fails only for none
 	v := fenceValue{State: f.State, Term: f.Term, LastHeld: f.LastHeld, LeaseMS: f.Lease.Milliseconds(), Promotion: f.Promotion, Lacks: f.Lacks, Answer: f.Answer}
-	if f.Promotion == 1 {
-		v.First, v.Promotion = true, 0
-	}
-	if f.Lacks == federation.LacksPrimary {
-		v.Primary, v.Lacks = true, federation.LacksLease
-	}
 	fields["fence"], _ = json.Marshal(v)
 	text, _ := json.Marshal(fields)
 	return text

@@ -11,7 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-func TestAnExportsFenceClosesItsServiceToEarlierReleases(t *testing.T) {
+func TestAFenceThatIsNotUnderstoodClosesItsService(t *testing.T) {
 	fence := federation.Fence{State: federation.FenceClaimed, Term: 3, LastHeld: 1, Lease: time.Minute}
 	for _, residency := range []federation.Residency{{}, {DeniedRegions: []federation.Region{"moon"}}} {
 		value := exportResidencyToValue(residency, fence)
@@ -19,7 +19,7 @@ func TestAnExportsFenceClosesItsServiceToEarlierReleases(t *testing.T) {
 			t.Errorf("%s is read as %+v, %+v", value, gotResidency, got)
 		}
 		if got := readResidency(value); !cmp.Equal(got, federation.ClosedResidency()) {
-			t.Errorf("an earlier release reads %s as %+v", value, got)
+			t.Errorf("as a plain residency, %s is read as %+v", value, got)
 		}
 	}
 	for _, value := range []string{`{"fence":{"state":"Later","term":1}}`, `{"fence":7}`, `{"fence":{"state":"Closed","term":1,"lastHeld":2}}`} {
@@ -41,28 +41,13 @@ func TestOnlyAnAuthorThatKnowsTheActiveClusterRemovesIt(t *testing.T) {
 	p.Active = federation.Active{}
 	earlier, _ := encodeValue(policyToValue(p), fenced)
 	if got, err := DecodePolicy(ref, earlier, 1); err != nil || got.Active != want {
-		t.Errorf("after an earlier release's write: %+v, %v", got.Active, err)
+		t.Errorf("after a write without the field: %+v, %v", got.Active, err)
 	}
 	lifted, _ := EncodePolicy(&p, fenced, nil)
 	if got, err := DecodePolicy(ref, lifted, 1); err != nil || got.Active.IsSet() {
 		t.Errorf("after its removal: %+v, %v", got.Active, err)
 	}
 }
-
-// earlierActive and earlierFence are the values of the release before the counter.
-type (
-	earlierActive struct {
-		Cluster federation.ClusterName `json:"cluster"`
-		LeaseMS int64                  `json:"leaseMS"`
-		Paused  bool                   `json:"paused,omitempty"`
-	}
-	earlierFence struct {
-		State    federation.FenceState `json:"state"`
-		Term     uint64                `json:"term"`
-		LastHeld uint64                `json:"lastHeld"`
-		LeaseMS  int64                 `json:"leaseMS"`
-	}
-)
 
 func TestAPolicysCounterAndInstance(t *testing.T) {
 	db := federation.ServiceName{Namespace: "shop", Name: "db"}
@@ -78,17 +63,13 @@ func TestAPolicysCounterAndInstance(t *testing.T) {
 	if got, readErr := DecodePolicy(ref, value, 1); err != nil || readErr != nil || got.ID != id || got.Active != p.Active || got.ActiveInstance != "uid" {
 		t.Fatalf("%s is read as %+v: %v, %v", value, got, err, readErr)
 	}
-	var earlier struct{ Active earlierActive }
-	if err := json.Unmarshal(value, &earlier); err != nil || earlier.Active != (earlierActive{"b", 60000, true}) {
-		t.Errorf("an earlier release reads %+v, %v", earlier, err)
-	}
 
-	// An earlier release writes the active cluster without its number, and keeps the instance.
+	// A stored value may have the active cluster without its number, beside the instance of an earlier write.
 	for cluster, want := range map[federation.ClusterName]string{"b": "uid", "c": ""} {
 		p.Active = federation.Active{Cluster: cluster, Lease: time.Minute, Promotion: 1, Unnumbered: true}
 		written, _ := encodeValue(policyToValue(p), value)
 		if got, err := DecodePolicy(ref, written, 1); err != nil || got.Active != p.Active || got.ActiveInstance != want {
-			t.Errorf("after an earlier release has named %s: %+v, instance %q, %v", cluster, got.Active, got.ActiveInstance, err)
+			t.Errorf("with %s and no number: %+v, instance %q, %v", cluster, got.Active, got.ActiveInstance, err)
 		}
 	}
 	p.ActiveInstance, p.Active.Cluster = "", "b"
@@ -98,15 +79,25 @@ func TestAPolicysCounterAndInstance(t *testing.T) {
 	}
 }
 
-// Release 0.9.0 closes a service whose exporters have stated a higher number than its policy has, and reads none as 0.
-func TestTheFirstPromotionIsStatedWithoutItsNumber(t *testing.T) {
-	fence := federation.Fence{State: federation.FenceClosed, Promotion: 1}
-	value := exportResidencyToValue(federation.Residency{}, fence)
-	if _, got := readExportResidency(value); got != fence || bytes.Contains(value, []byte("promotion")) {
-		t.Errorf("%s is read as %+v", value, got)
+func TestStoredSpellingsOfTheFirstPromotionAndOfAMissingPrimary(t *testing.T) {
+	for value, want := range map[string]federation.Fence{
+		`{"fence":{"state":"Closed","first":true}}`:                   {State: federation.FenceClosed, Promotion: 1},
+		`{"fence":{"state":"Closed","lacks":"Lease","primary":true}}`: {State: federation.FenceClosed, Lacks: federation.LacksPrimary},
+	} {
+		for _, text := range []json.RawMessage{json.RawMessage(value), exportResidencyToValue(federation.Residency{}, want)} {
+			if _, got := readExportResidency(text); got != want {
+				t.Errorf("%s is read as %+v", text, got)
+			}
+		}
 	}
 	if value := activeToValue(federation.Active{Cluster: "a", Promotion: 1, Unnumbered: true}); bytes.Contains(value, []byte("promotion")) {
 		t.Errorf("a copy of an unnumbered policy is written as %s", value)
+	}
+}
+
+func TestAStoredResidencyThatIsMarkedFencedAsksForNothing(t *testing.T) {
+	if got := readResidency(json.RawMessage(`{"fenced":true}`)); got.Asks() {
+		t.Errorf("it is read as %+v", got)
 	}
 }
 
@@ -115,15 +106,6 @@ func TestAStatementsPromotionAndLack(t *testing.T) {
 	value := exportResidencyToValue(federation.Residency{}, fence)
 	if _, got := readExportResidency(value); got != fence {
 		t.Errorf("%s is read as %+v", value, got)
-	}
-	var earlier struct{ Fence earlierFence }
-	if err := json.Unmarshal(value, &earlier); err != nil || earlier.Fence != (earlierFence{federation.FenceHeld, 3, 3, 60000}) {
-		t.Errorf("an earlier release reads %+v, %v", earlier, err)
-	}
-	fence.Lacks = federation.LacksPrimary
-	value = exportResidencyToValue(federation.Residency{}, fence)
-	if _, got := readExportResidency(value); got != fence || !bytes.Contains(value, []byte(`"lacks":"Lease"`)) {
-		t.Errorf("%s is read as %+v, or as open by release 0.9.0", value, got)
 	}
 	_, got := readExportResidency(json.RawMessage(`{"fence":{"state":"Closed","promotion":4294967295,"lacks":"Later"}}`))
 	if want := (federation.Fence{State: federation.FenceClosed, Promotion: federation.MaxPromotion}); got != want {

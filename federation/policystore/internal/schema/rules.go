@@ -78,7 +78,7 @@ type residencyValue struct {
 	AllowedJurisdictions []federation.Jurisdiction `json:"allowedJurisdictions,omitempty"`
 	DeniedJurisdictions  []federation.Jurisdiction `json:"deniedJurisdictions,omitempty"`
 	MaxPolicyAge         string                    `json:"maxPolicyAge,omitempty"`
-	// Fenced marks a policy with an active cluster, and so closes its targets to releases that cannot fence.
+	// Fenced has no effect. Stored policies may have it, and readResidency refuses unknown fields.
 	Fenced bool `json:"fenced,omitempty"`
 }
 
@@ -109,7 +109,7 @@ func rulesToValue(r federation.Rules) *rulesValue {
 		MaxAddedLatency: durationText(r.MaxAddedLatency), BeyondLatency: r.BeyondLatency,
 		SpillThreshold: r.Spill.Threshold, SpillFloor: r.Spill.Floor, SpillRamp: durationText(r.Spill.Ramp), SpillDwell: durationText(r.Spill.Dwell),
 		Mode: r.Mode, Priority: r.Priority, Availability: r.Objectives.Availability, LatencyP99: durationText(r.Objectives.LatencyP99),
-		Residency: residencyToValue(r.Residency, r.Active.IsSet()), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
+		Residency: residencyToValue(r.Residency), HTTP: httpToValue(r.HTTP), SilenceTimeout: durationText(r.SilenceTimeout),
 		Degraded: r.Degraded, FailureCodes: r.FailureCodes, Responses: r.Objectives.Responses, ConnectionDrain: r.ConnectionDrain.String(),
 		Reset: r.Reset,
 	}
@@ -129,8 +129,11 @@ func rulesToValue(r federation.Rules) *rulesValue {
 	return &v
 }
 
-func residencyToValue(r federation.Residency, fenced bool) json.RawMessage {
-	text, err := json.Marshal(residencyValue{r.AllowedRegions, r.DeniedRegions, r.AllowedJurisdictions, r.DeniedJurisdictions, durationText(r.MaxPolicyAge), fenced})
+func residencyToValue(r federation.Residency) json.RawMessage {
+	text, err := json.Marshal(residencyValue{
+		AllowedRegions: r.AllowedRegions, DeniedRegions: r.DeniedRegions,
+		AllowedJurisdictions: r.AllowedJurisdictions, DeniedJurisdictions: r.DeniedJurisdictions, MaxPolicyAge: durationText(r.MaxPolicyAge),
+	})
 	if err != nil || string(text) == "{}" { // strings and lists of them always marshal
 		return nil
 	}
