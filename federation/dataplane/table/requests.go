@@ -34,13 +34,13 @@ type RequestStats struct {
 	// Durations counts them by DurationBounds. The last bucket has no upper bound.
 	Durations [len(durationBounds) + 1]uint32
 	// Fine counts them again, in four buckets for each doubling from 100 µs on, as part of the route feed's
-	// wire format. It lacks the requests of gateways that do not report it.
+	// wire format.
 	Fine [80]uint32 `json:",omitzero"`
-	// Statuses counts the HTTP responses of the classes 2xx to 5xx. It too lacks the requests of gateways that do not report it.
+	// Statuses counts the HTTP responses of the classes 2xx to 5xx.
 	Statuses [4]uint32 `json:",omitzero"`
 	// Denied counts those that access rules have refused. They are not among Failed, because they say nothing of the service.
 	Denied uint32 `json:",omitzero"`
-	// Answers counts them by what the callers got, and Writes those whose method is not safe. Not all gateways report these.
+	// Answers counts them by what the callers got, and Writes those whose method is not safe.
 	Answers, Writes federation.AnswerCounts `json:",omitzero"`
 	Split           Split                   `json:",omitzero"`
 	Outcomes        Outcomes                `json:",omitzero"`
@@ -82,7 +82,7 @@ func (s RequestStats) Plus(o RequestStats) RequestStats {
 	return s
 }
 
-// FailedBy counts Failed by source. Those of gateways that do not tell are unknown.
+// FailedBy counts Failed by source. Those that Split lacks are unknown.
 func (s RequestStats) FailedBy() Failures {
 	by := s.Split.Calls
 	by[SourceUnknown] += s.Failed - min(by.Total(), s.Failed)
@@ -101,27 +101,16 @@ func (s RequestStats) Rate() float64 { return float64(s.Count) / UseWindow.Secon
 func (s RequestStats) ErrorRatio() float64 { return float64(s.Failed) / float64(max(1, s.Count)) }
 
 // Quantile estimates a quantile of the durations, for q above 0 and up to 1. It is 0 without requests, and within
-// 10 % from 100 µs to 100 s. If Fine lacks requests, it interpolates in Durations as PromQL's histogram_quantile does.
+// 10 % from 100 µs to 100 s.
 func (s RequestStats) Quantile(q float64) time.Duration {
-	if s.Count == 0 {
-		return 0
+	var total, counted uint32
+	for _, n := range s.Fine {
+		total += n
 	}
-	counted, at := uint32(0), -1
 	for i, n := range s.Fine {
-		if counted += n; at < 0 && float64(counted) >= q*float64(s.Count) {
-			at = i
+		if counted += n; n > 0 && float64(counted) >= q*float64(total) {
+			return time.Duration(float64(fineFloor) * math.Exp2((float64(i)+0.5)/finePerDoubling))
 		}
 	}
-	if counted == s.Count {
-		return time.Duration(float64(fineFloor) * math.Exp2((float64(at)+0.5)/finePerDoubling))
-	}
-	rank, lower := q*float64(s.Count), time.Duration(0)
-	for i, upper := range durationBounds {
-		n := float64(s.Durations[i])
-		if n > 0 && rank <= n {
-			return lower + time.Duration(float64(upper-lower)*rank/n)
-		}
-		rank, lower = rank-n, upper
-	}
-	return lower
+	return 0
 }
