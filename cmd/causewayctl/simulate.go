@@ -158,9 +158,7 @@ func impactText(w io.Writer, i explain.Impact) {
 	for _, broken := range i.Broken {
 		say(w, "  BROKEN %s", broken)
 	}
-	if i.Outcome != "" { // an operator of an earlier release tells none
-		say(w, "  Outcome: %s", strings.TrimSpace(i.Outcome.Label()+". "+i.Why+" "+i.Next))
-	}
+	say(w, "  Outcome: %s", strings.TrimSpace(i.Outcome.Label()+". "+i.Why+" "+i.Next))
 }
 
 func verdictText(s explain.Simulation) string {

@@ -23,7 +23,6 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/controllers"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
-	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 // The values of the label app.kubernetes.io/name.
@@ -160,20 +159,11 @@ func (c *Cluster) leader(ctx context.Context, f *check.Facts) {
 	all.Go(func() { f.Status = check.Read(admin.Status(ctx)) })
 	all.Go(func() { f.Skew = check.Read(clockSkew(ctx, admin)) })
 	all.Go(func() { f.InUse = check.Read(admin.Certificates(ctx)) })
-	all.Go(func() { f.DNSQuery = check.Read(queryDNS(ctx, admin)) })
+	all.Go(func() { f.DNSQuery = check.Read(admin.DNS(ctx)) })
 	all.Wait()
 	if f.Leaderless() {
 		f.Status.Err, f.Skew.Err, f.InUse.Err, f.DNSQuery.Err = check.ErrNoLeader, check.ErrNoLeader, check.ErrNoLeader, check.ErrNoLeader
 	}
-}
-
-// queryDNS takes an operator of a release without the route for one that sends no query.
-func queryDNS(ctx context.Context, admin *adminapi.Client) (explain.DNS, error) {
-	result, err := admin.DNS(ctx)
-	if status, ok := errors.AsType[*adminapi.StatusError](err); ok && status.Code == http.StatusNotFound {
-		return explain.DNS{}, nil
-	}
-	return result, err
 }
 
 const skewMetric = "causeway_gossip_clock_skew_seconds"
