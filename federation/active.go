@@ -105,7 +105,7 @@ type Fence struct {
 	Answer string `json:",omitempty"`
 }
 
-// FenceLack is what an exporter lacks; empty is nothing, or a release that does not tell.
+// FenceLack is what an exporter lacks; empty is nothing. Stored statements may leave it out.
 type FenceLack string
 
 // What an exporter can lack.

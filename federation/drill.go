@@ -36,7 +36,7 @@ type DrillSpec struct {
 	DryRun bool `json:"dryRun"`
 	// Checks go to each standby, before the fault and during it.
 	Checks []DrillCheck `json:"checks,omitempty"`
-	// ChecksOnly sends them, and injects no fault. DryRun is set beside it, so that a release without the field injects none either.
+	// ChecksOnly sends them, and injects no fault. DryRun is set beside it.
 	ChecksOnly bool `json:"checksOnly,omitempty"`
 	// LocalCallers takes Target.Service from the callers inside the target too.
 	LocalCallers bool `json:"localCallers,omitempty"`
@@ -77,8 +77,7 @@ func (t DrillTarget) Covers(service ServiceName) bool {
 	return t.Service == service || t.Service == ServiceName{} && !t.Except.Has(service)
 }
 
-// ZoneGateways is the Gateway of a target with a Zone. No replica has this name, so releases that do not
-// know zones break nothing, where they would otherwise break the whole cluster.
+// ZoneGateways is the Gateway of a target with a Zone. No replica has this name.
 const ZoneGateways = "*"
 
 // Gateways names the replicas of the member that a target of a gateway or zone hits.

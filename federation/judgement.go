@@ -14,7 +14,7 @@ type Finding struct {
 	Evidence DrillEvidence `json:"evidence"`
 	// Failure says what went wrong. It is empty for a pass.
 	Failure string `json:"failure,omitempty"`
-	// Check names the check that has failed. It is empty for other findings, and for those of release 0.7.0.
+	// Check names the check that has failed. It is empty for other findings. Stored findings may lack it.
 	Check string `json:"check,omitempty"`
 	// Writes says that only writes have failed, or that a pass includes writes.
 	Writes bool `json:"writes,omitempty"`
@@ -23,7 +23,7 @@ type Finding struct {
 	// Pods identifies the cluster's pods at the time of the finding. It is empty if they are unknown.
 	Pods PodSample `json:"pods,omitempty"`
 	// After names the failures of this port and cluster that were known when the test behind this finding began. Only those
-	// are known to be older: At is by its maker's clock. Findings of release 0.8.0 and earlier name none.
+	// are known to be older: At is by its maker's clock. Stored findings may name none.
 	After FindingIDs `json:"after,omitempty"`
 }
 

@@ -174,7 +174,7 @@ func (r Roster) Without(removed func(ClusterName) bool) Roster {
 	return r
 }
 
-// Merge adds what an earlier roster has and r has lost. An author of a release without rosters publishes none, or a stale one.
+// Merge adds what an earlier roster has and r has lost. A stored charter may have none, or a stale one.
 func (r Roster) Merge(earlier Roster, removed func(ClusterName) bool) Roster {
 	for _, old := range earlier.Entries {
 		switch e := r.Entry(old.Cluster); {

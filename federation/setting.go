@@ -106,7 +106,7 @@ func (f settingFields) isSet(r *Rules) bool {
 	switch {
 	case slices.Contains(r.Reset, f.name):
 		return true
-	case f.name == SettingOnPartition: // up to 0.9.0 the API server wrote Demote into every policy
+	case f.name == SettingOnPartition: // stored policies may have a Demote that the API server wrote as a default
 		return r.OnPartition.Or() != PartitionDemote
 	}
 	rules := reflect.ValueOf(r).Elem()
@@ -154,8 +154,8 @@ func (r *Rules) setsSame(o *Rules) bool {
 	return !slices.ContainsFunc(settings, func(f settingFields) bool { return f.isSet(r) != f.isSet(o) })
 }
 
-// KeepImplicit takes an object's `onPartition: Demote` for unset if the policy's stored version does. Up to 0.9.0 the API server wrote
-// that value into every object, where it stays through all edits.
+// KeepImplicit takes an object's `onPartition: Demote` for unset if the policy's stored version does. Stored objects may have
+// that value from a default of the API server, and it stays through all edits.
 func (r *Rules) KeepImplicit(stored *Rules) {
 	if r.OnPartition == PartitionDemote && stored.OnPartition == PartitionDemote && !stored.Sets(SettingOnPartition) {
 		r.Reset = orNil(slices.DeleteFunc(slices.Clone(r.Reset), func(s Setting) bool { return s == SettingOnPartition }))

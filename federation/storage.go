@@ -6,7 +6,7 @@ import (
 )
 
 // Storage says whether an export's pods keep data. It is empty while that is unknown: the Service has had no pod, no
-// other cluster exports it, or the exporter runs a release that does not tell.
+// other cluster exports it, or the stored export does not tell.
 type Storage string
 
 // The kinds of Storage.

@@ -208,8 +208,8 @@ func TestAWebSocketsLoginByNTLMKeepsItsConnection(t *testing.T) {
 	c.exchange(t, handshake("/socket")).wantStatus(t, http.StatusSwitchingProtocols)
 }
 
-// Release 0.8.0 sets and reads one cookie: a random key, a hash of key and cluster, and the pod's ID.
-func TestTheCookieIsThatOfRelease080(t *testing.T) {
+// Browsers may have stored only the plain cookie: a random key, a hash of key and cluster, and the pod's ID.
+func TestThePlainCookieKeepsItsFormat(t *testing.T) {
 	t.Parallel()
 	s := newLoginSite(t, siteConfig{session: routeCookie})
 	cookieOf := func(key uint64, pod string) string {
@@ -221,7 +221,7 @@ func TestTheCookieIsThatOfRelease080(t *testing.T) {
 		key, _ := strconv.ParseUint(set[len("route="):][:16], 16, 64)
 		pod := set[len(set)-8:]
 		if set != cookieOf(key, pod) {
-			t.Fatalf("the cookie is %s, and release 0.8.0 would set %s", set, cookieOf(key, pod))
+			t.Fatalf("the cookie is %s, want %s", set, cookieOf(key, pod))
 		}
 		old := newSiteUser()
 		old.header.Set("Cookie", cookieOf(2*i+1, pod))

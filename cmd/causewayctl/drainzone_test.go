@@ -25,7 +25,7 @@ func TestAZoneIsDrainedUnlessItIsTheLast(t *testing.T) {
 	if out, err := s.call("drain", "zone", "A_1", "--cluster", "us-east", "--force"); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	// An earlier release would take spec.cluster for the whole cluster.
+	// spec.cluster would stand for the whole cluster.
 	if spec := s.drains()[0].Spec; spec.Cluster != "" || *spec.Zone != (api.DrainedZone{Name: "A_1", Cluster: "us-east"}) {
 		t.Errorf("%+v", spec)
 	}

@@ -47,7 +47,7 @@ func TestARemovalOutlivesItsAuthor(t *testing.T) {
 
 func TestASavedCopyKeepsRecordsThatARemovalDoesNotList(t *testing.T) {
 	f := newSignedFleet(t, "b")
-	author, stop := f.unrestricted(f.clusters[founder], nil) // it trusts no record, so it lists none, like release 0.5.0
+	author, stop := f.unrestricted(f.clusters[founder], nil) // it trusts no record, so it lists none, as stored removals may
 	defer stop()
 	f.retry("removing", func(ctx context.Context) error {
 		return f.clusters[founder].asAuthor(func(v authorView) error {

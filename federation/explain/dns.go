@@ -12,7 +12,7 @@ type DNS struct {
 	Message string `json:"message,omitempty"`
 	// Remedy says what to do, in sentences. It is empty unless the query failed.
 	Remedy string `json:"remedy,omitempty"`
-	// Nodes is absent if the operator knows no ready DNS server or gateway, or is of a release that tries none.
+	// Nodes is absent if the operator knows no ready DNS server or gateway.
 	Nodes *NodeNetwork `json:"nodes,omitempty"`
 }
 

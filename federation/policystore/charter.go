@@ -53,7 +53,7 @@ func (m *mirror) settle() (accepted bool) {
 }
 
 // recallRoster takes the roster from the authors' records if the charter in force has none, and reports whether there was
-// one. A release without rosters keeps the field in the store, but not in its saved copy.
+// one. A saved copy may lack a roster that the store has.
 func (m *mirror) recallRoster() bool {
 	if len(m.charter.Roster.Entries) > 0 || m.mayAmend == nil {
 		return false

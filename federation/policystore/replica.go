@@ -416,8 +416,8 @@ func (r *replica) openEndorsed(o opened) opened {
 	return o
 }
 
-// endorseSaved keeps the records that an earlier process has accepted before their signer's removal. A removal by
-// release 0.5.0 lists none.
+// endorseSaved keeps the records that an earlier process has accepted before their signer's removal. A stored
+// removal may list none.
 func (r *replica) endorseSaved(items []item) {
 	for _, i := range items {
 		if r.removed.has(coordinatorOf(r.keys, i)) {

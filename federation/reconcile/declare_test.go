@@ -80,7 +80,7 @@ func (f *declaredFleet) redeem(t *rapid.T) {
 }
 
 // Commits reach any author in any order. The newest decides, no older one changes anything afterwards, and a secret
-// admits one root, also if an author of an earlier release publishes a stale roster.
+// admits one root, also if a stored charter has a stale roster.
 func TestManifestsConvergeInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f, rosters := newDeclaredFleet(), make([]federation.Roster, 1, 64)
@@ -90,7 +90,7 @@ func TestManifestsConvergeInAnyOrder(t *testing.T) {
 				f.apply(rapid.SampledFrom(declaredNames()).Draw(t, "cluster"), rapid.SampledFrom(f.commits).Draw(t, "commit"))
 				rosters = append(rosters, f.state.Charter.Roster)
 			},
-			"earlier release": func(t *rapid.T) {
+			"stale roster": func(t *rapid.T) {
 				held := f.state.Charter.Roster
 				if merged := rapid.SampledFrom(rosters).Draw(t, "stale").Merge(held, func(federation.ClusterName) bool { return false }); !merged.Equal(held) {
 					t.Fatalf("%+v has become %+v", held, merged)

@@ -28,7 +28,7 @@ type offer struct {
 	healthPaths, checked []federation.ServiceName
 	// zonal are the ports that prefer the caller's zone.
 	zonal []federation.ServicePort
-	// untold are the ports beyond federation.MaxExportedPorts, which belong to the newest exports. Only an earlier release publishes so many.
+	// untold are the ports beyond federation.MaxExportedPorts, which belong to the newest exports. Stored exports may have so many.
 	untold []federation.ServicePort
 
 	exports  map[federation.ServiceName][]federation.Export
@@ -92,7 +92,7 @@ func (o *offer) add(x federation.Export, affinity, prefersZone bool) {
 			served.Zones, o.zonal = o.zones.split(port, endpoints), append(o.zonal, port)
 		}
 		served.Affinity, served.HTTP = affinity, port.Protocol == "" && federation.IsHTTP(p.AppProtocol)
-		if x.IsStandby() { // callers of release 0.9.0 do not know the mark. An active cluster replaces this.
+		if x.IsStandby() { // it refuses callers that have not read the mark yet. An active cluster replaces this.
 			served.Fence = table.Fence{On: true}
 		}
 		o.ports[port] = served

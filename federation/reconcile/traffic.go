@@ -35,7 +35,7 @@ type TargetTraffic struct {
 }
 
 // Traffic compares the routes with what the gateways have counted, for each port that was called
-// lately. Gateways of releases that do not count are left out. The result is the caller's.
+// lately. The result is the caller's.
 func (v *View) Traffic() map[federation.ServicePort]PortTraffic {
 	regions := v.regions()
 	out := map[federation.ServicePort]PortTraffic{}

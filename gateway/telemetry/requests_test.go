@@ -132,7 +132,7 @@ func TestAConnectionThatOutlivesItsImportIsCountedAgain(t *testing.T) {
 
 func TestRegionsFollowTheTable(t *testing.T) {
 	r, before := newTestRequests(new(time.Duration)), importing(numbered(0))
-	before.Region = "" // an operator of an earlier release
+	before.Region = "" // as kept tables may have it
 	s := r.Service(numbered(0))
 	s.Observe(before, served("home"))
 	after := importing()

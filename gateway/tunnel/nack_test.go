@@ -10,7 +10,7 @@ func TestANackTellsOfADialBehindItsReason(t *testing.T) {
 	refused := NackError{Reason: NoEndpoint, Dial: table.ErrorRefused, PodPort: 8080}
 	for payload, want := range map[string]NackError{
 		"":                     {},
-		"\x02":                 {Reason: NoEndpoint}, // as releases up to 0.8.0 send it
+		"\x02":                 {Reason: NoEndpoint}, // without a dial
 		"\x02\x02\x1f":         {Reason: NoEndpoint},
 		"\x02\x02\x1f\x90":     refused,
 		"\x02\x02\x1f\x90more": refused,

@@ -10,7 +10,7 @@ type GatewayStatus struct {
 	Address string `json:"address,omitempty"`
 
 	// reachedBy is how many other clusters have a heartbeat connection to this replica. It is
-	// unset for a gateway of a release that does not report this.
+	// unset while the replica has not reported this.
 	// +optional
 	ReachedBy *int32 `json:"reachedBy,omitempty"`
 

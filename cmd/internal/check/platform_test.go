@@ -21,7 +21,7 @@ func TestAFirewallOrARivalIsNamed(t *testing.T) {
 		advisory bool
 	}{
 		"an open network":     {nodes(explain.NodeNetwork{DNSServers: 2}), nodeNetwork, OK, "", false},
-		"an older operator":   {func(*Facts) {}, nodeNetwork, "", "", false},
+		"no node was tried":   {func(*Facts) {}, nodeNetwork, "", "", false},
 		"no TCP":              {nodes(explain.NodeNetwork{DNSServers: 2, NoTCP: []string{"10.0.0.1:1053"}}), nodeNetwork, Warning, "admit TCP", false},
 		"no UDP":              {nodes(explain.NodeNetwork{DNSServers: 2, NoUDP: []string{"10.0.0.1:1053"}}), nodeNetwork, Warning, "20000 to 29999", true},
 		"no way to a gateway": {nodes(explain.NodeNetwork{Gateways: 2, SilentGateways: []string{"10.0.0.1:29999"}}), nodeNetwork, Warning, "admit TCP between all nodes to ports 20000", true},

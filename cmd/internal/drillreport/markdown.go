@@ -61,7 +61,7 @@ func micros(us int64) string {
 	return fmt.Sprintf("%d ms", max(1, (us+500)/1000))
 }
 
-// rehearsed returns the spec of the last run. A status that an earlier release wrote may lack it.
+// rehearsed returns the spec of the last run. A stored status may lack it.
 func rehearsed(d *api.FailoverDrill) api.DrillRehearsal {
 	if r := d.Status.Rehearsed; r != nil {
 		return *r

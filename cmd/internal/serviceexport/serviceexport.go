@@ -107,7 +107,7 @@ func awaitPublished(ctx context.Context, kube client.Client, export *mcs.Service
 	case err == nil:
 		return nil
 	case timedOut && published:
-		return fmt.Errorf("the ServiceExport %s is published, but no operator has accepted its health check: an older one needs `causewayctl upgrade`", service)
+		return fmt.Errorf("the ServiceExport %s is published, but no operator has accepted its health check: run `causewayctl check`", service)
 	case timedOut:
 		return fmt.Errorf("the ServiceExport %s exists, and is not published yet: %s", service, state)
 	}

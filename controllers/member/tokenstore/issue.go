@@ -111,7 +111,7 @@ func (s Status) check(i Invitation) error {
 	c := i.Cluster
 	switch old, held := s.Holders[c]; {
 	case s.Federation == "":
-		return fmt.Errorf("%w: its operator has not read the policy store, or is of a release without tokens; see `causewayctl status` and `causewayctl version`", ErrNotReady)
+		return fmt.Errorf("%w: its operator has not read the policy store; see `causewayctl status`", ErrNotReady)
 	case s.Obstacle != "":
 		return errors.New(s.Obstacle)
 	case i.Replace && held && old.Obstacle != "":

@@ -15,7 +15,7 @@ import (
 type borrowed struct {
 	// Selector is what Borrow has written. Any other comes from a sync.
 	Selector map[string]string `json:"selector"`
-	// Digest is the selectionDigest that Borrow has left. Release 0.5.0 writes none.
+	// Digest is the selectionDigest that Borrow has left. Stored annotations may lack it.
 	Digest string `json:"digest,omitempty"`
 	// Guarded and TargetPorts are what it has replaced; the latter by "80/TCP".
 	Guarded     bool                          `json:"guarded,omitempty"`

@@ -56,7 +56,7 @@ func tellChecks(export *mcs.ServiceExport, checks exportChecks, result table.Che
 		meta.RemoveStatusCondition(list, api.ConditionHealthCheckPassing)
 	case result.Checked == 0:
 		condition.Unknown(list, api.ConditionHealthCheckPassing, pending,
-			"the health check has no result yet: it needs a ready endpoint, and a gateway of a release that runs checks", generation)
+			"the health check has no result yet: it needs a ready endpoint and a running gateway", generation)
 	case result.Failing == 0:
 		condition.True(list, api.ConditionHealthCheckPassing, api.ReasonEndpointsPassing, "every endpoint passes the health check", generation)
 	default:

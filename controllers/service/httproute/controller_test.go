@@ -189,7 +189,7 @@ func TestRoutesOnAnAPIServer(t *testing.T) {
 	controllertest.Exists(t, s.kube, role)
 	rights := role.DeepCopy().Rules
 	s.patch(t, role, `{"rules":[{"apiGroups":[""],"resources":["services"],"verbs":["list","watch"]}]}`)
-	// The role of an earlier release holds no table back.
+	// A role without the right to read routes holds no table back.
 	if got := s.restart(t).HTTPRouting.Warnings(); len(got) != 2 || !strings.Contains(got[0], "cannot read HTTPRoutes") {
 		t.Errorf("without the permission, the warnings are %q", got)
 	}

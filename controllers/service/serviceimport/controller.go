@@ -322,7 +322,7 @@ func (c *Controller) adopt(i *mcs.ServiceImport) {
 			udp[number] = routing.EgressPort{Port: port, AppProtocol: value(p.AppProtocol)}
 		}
 	}
-	c.ports.mirror(udpOwner(nameOf(i)), udp) // first: a leader that does not know UDP gives its numbers to TCP ports
+	c.ports.mirror(udpOwner(nameOf(i)), udp) // first: it may free numbers that TCP ports have now
 	c.ports.mirror(owner{service: nameOf(i)}, tcp)
 }
 

@@ -209,7 +209,7 @@ func (c *Controller) writeSlice(ctx context.Context, i *mcs.ServiceImport, slice
 		return err
 	}
 	want := have.DeepCopy()
-	delete(want.Labels, mcs.LabelServiceName) // earlier releases wrote them on a Service's slices too
+	delete(want.Labels, mcs.LabelServiceName) // a Service's stored slices may have them too
 	delete(want.Labels, mcs.LabelSourceCluster)
 	c.own(i, want, slice.Labels)
 	want.Labels[discoveryv1.LabelManagedBy] = api.ManagedBy
@@ -351,7 +351,7 @@ func (c *Controller) keepAddresses(ctx context.Context, name federation.ServiceN
 	return nil
 }
 
-// isKept is false for a Service that has an import again. Release 0.5.0 leaves the label on such a one.
+// isKept is false for a Service that has an import again. Such a one may still have the label stored.
 func isKept(s *corev1.Service) bool {
 	return metav1.HasLabel(s.ObjectMeta, labelKeptSince) && metav1.GetControllerOf(s) == nil
 }

@@ -37,8 +37,7 @@ type allotment struct {
 	taken map[uint16]struct{}
 	pods  map[federation.ServiceName]map[federation.PodID]bool // that have lots
 	next  uint16                                               // where the search begins: freed ports are reused late
-	// nextPod is where the search for a pod's port begins. It goes downward: after a rollback, an
-	// operator that does not know pods' ports gives out the low ones first.
+	// nextPod is where the search for a pod's port begins. It goes downward.
 	nextPod uint16
 	news    bool // what is written has changed since it was last asked for
 }

@@ -28,7 +28,7 @@ func TestEachSliceIsEitherAServicesOrAnImports(t *testing.T) {
 	r.reconcile()
 	_, slice := r.derivedObjects()
 	controllertest.Delete(t, kube, r.mcsCopy(slice))
-	slice.Labels[mcs.LabelServiceName], slice.Labels[mcs.LabelSourceCluster] = r.name.Name, "eu-west" // as 31fdecf5 leaves it
+	slice.Labels[mcs.LabelServiceName], slice.Labels[mcs.LabelSourceCluster] = r.name.Name, "eu-west" // as stored slices may have it
 	if err := kube.Update(t.Context(), slice); err != nil {
 		t.Fatal(err)
 	}

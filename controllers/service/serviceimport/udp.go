@@ -15,9 +15,7 @@ func udpOwner(service federation.ServiceName) owner {
 // allotted are an import's egress ports, by the number of the service port.
 type allotted struct{ tcp, udp map[uint16]uint16 }
 
-// udpEntry stands between the two numbers of a UDP port's entry in the annotation. Release 1016494
-// reads the other entries and, as leader, writes the annotation without these. In an annotation of
-// their own they would outlive a rollback, during which their numbers are given to TCP ports.
+// udpEntry stands between the two numbers of a UDP port's entry in the annotation.
 const udpEntry = "/UDP="
 
 // annotation is "53=20001,53/UDP=20002": the TCP ports, then the UDP ports.

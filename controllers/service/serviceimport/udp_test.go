@@ -101,11 +101,10 @@ func TestImportWithOnlyUDPPortsIsReady(t *testing.T) {
 	r.want(metav1.ConditionTrue, ready)
 }
 
-// parse is the reader of release 1016494, which uses what parse returns beside an error.
-func TestAnnotationIsReadAcrossVersions(t *testing.T) {
+func TestTheAnnotationHasTCPAndUDPPorts(t *testing.T) {
 	want := allotted{tcp: map[uint16]uint16{53: 20000, 80: 20002}, udp: map[uint16]uint16{53: 20001, 514: 20003}}
-	if got, _ := parse(want.annotation()); !maps.Equal(got, want.tcp) {
-		t.Errorf("the release reads %v from %q", got, want.annotation())
+	if got := want.annotation(); got != "53=20000,80=20002,53/UDP=20001,514/UDP=20003" {
+		t.Errorf("it is written as %q", got)
 	}
 	for _, one := range []allotted{want, {tcp: want.tcp}, {udp: want.udp}, {}} {
 		got, err := parseAllotted(one.annotation())

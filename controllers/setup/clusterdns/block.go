@@ -29,7 +29,8 @@ func serverBlock(key string, service netip.Addr) string {
 
 const forceTCP = "force_tcp"
 
-// outdated says whether a block is what earlier releases wrote, so that replacing it loses no edit of a user's.
+// outdated says whether a block is our own rule without force_tcp, as stored Corefiles may have it.
+// Replacing it loses no edit of a user's.
 func outdated(f corefile.File, b corefile.Block) bool {
 	earlier := slices.DeleteFunc(corefile.Words(serverBlock(b.Keys[0], target(b))), func(word string) bool { return word == forceTCP })
 	return slices.Equal(corefile.Words(f.Text(b)), earlier)

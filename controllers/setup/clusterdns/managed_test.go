@@ -13,7 +13,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 )
 
-// releasedBlock is what release 0.8.0 wrote.
+// releasedBlock is a rule of ours that stored Corefiles may have.
 const releasedBlock = `clusterset.local:53 {
     # Managed by causewayctl dns.
     errors

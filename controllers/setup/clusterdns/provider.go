@@ -27,7 +27,7 @@ type provider interface {
 type entry struct {
 	place  string
 	target netip.Addr // not valid if the rule names no single address
-	// overUDP is set for a server block without force_tcp, and outdated if an earlier release wrote it so.
+	// overUDP is set for a server block without force_tcp, and outdated if Causeway wrote it so.
 	overUDP, outdated bool
 }
 

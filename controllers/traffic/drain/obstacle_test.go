@@ -41,7 +41,7 @@ func TestAWindowWarnsWhileItWaitsAndIsTriedUntilItsEnd(t *testing.T) {
 	controllertest.Want(t, d.Status.Conditions, api.ConditionReady, metav1.ConditionTrue, api.ReasonScheduled)
 	controllertest.Want(t, d.Status.Conditions, api.ConditionSafe, metav1.ConditionFalse, api.ReasonHomeless, "causewayctl promote")
 
-	old := r.window(api.DrainSpec{Cluster: "eu-west"}) // as release 0.6.0 leaves it
+	old := r.window(api.DrainSpec{Cluster: "eu-west"}) // as stored drains may be
 	condition.False(&old.Status.Conditions, api.ConditionActive, api.ReasonHomeless, "no home", old.Generation)
 	if err := kube.Status().Update(t.Context(), old); err != nil {
 		t.Fatal(err)

@@ -124,8 +124,8 @@ func (c *Controller) planDue(drain *api.Drain) bool {
 	return !known || c.now().Sub(at) >= every || meta.FindStatusCondition(drain.Status.Conditions, api.ConditionSafe) == nil
 }
 
-// retried says whether a refused drain is a window with an end. One that an earlier release has refused lacks the
-// condition Safe, and must not begin with an upgrade.
+// retried says whether a refused drain is a window with an end. A stored refusal may lack the
+// condition Safe, and that drain must not begin with an upgrade.
 func retried(drain *api.Drain) bool {
 	isWindow := drain.Spec.Until != nil || drain.Spec.From != nil && drain.Spec.For != nil
 	return isWindow && meta.FindStatusCondition(drain.Status.Conditions, api.ConditionSafe) != nil

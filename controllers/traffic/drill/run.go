@@ -45,7 +45,7 @@ func occasion(spec federation.DrillSpec, d *api.FailoverDrill) string {
 // listen gives a person's word if it is a new one, and notes it: each is one run.
 func listen(d *api.FailoverDrill) string {
 	s, word := &d.Status, d.Annotations[api.AnnotationDrillRun]
-	// Earlier versions did not note it, and said it with each name.
+	// A stored status may lack HeardRun, and have the word in its run's name.
 	heard := word == s.HeardRun || s.HeardRun == "" && (s.Wanted == word || strings.HasSuffix(s.Wanted, "-"+word))
 	if !wordPattern.MatchString(word) {
 		return ""

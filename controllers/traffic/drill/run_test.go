@@ -92,7 +92,7 @@ func TestAPersonsWordCountsOnce(t *testing.T) {
 	k.look("20260316T1000-v")
 }
 
-// Earlier versions did not note the words that they had heard.
+// A stored status may lack the word that was heard.
 func TestAWordHeardByAnEarlierVersionIsNotHeardAgain(t *testing.T) {
 	k := newDesk(t)
 	k.d.Spec.Schedule, k.now = "0 10 * * 1", monday

@@ -119,7 +119,7 @@ func (e Evidence) weigh(f finding, present []federation.ClusterName) (weight int
 }
 
 // failsToo says whether the latest look at a cluster has failed the check that f is about. A failed dial or empty request stands
-// for every check, and so does a finding of release 0.7.0, which names none.
+// for every check, and so does a stored finding that names none.
 func (e Evidence) failsToo(cluster federation.ClusterName, f finding) bool {
 	return slices.ContainsFunc(e.byPort[f.Service], func(o finding) bool {
 		same := o.Check == f.Check || o.Check == "" || f.Check == "" || o.Evidence == federation.EvidenceConnections

@@ -73,7 +73,7 @@ func TestARunIsRememberedWhileAnybodyAsksForIt(t *testing.T) {
 	}
 }
 
-// A cluster of an earlier version says a person's word again at each scheduled time.
+// Stored drills may repeat a person's word at each scheduled time.
 func TestAWordThatWasHeardDoesNotDoubleTheScheduledRun(t *testing.T) {
 	r := newRig(t)
 	for _, origin := range []federation.ClusterName{"a", "c"} {

@@ -122,7 +122,7 @@ func unattested(r federation.DrillRun) string {
 
 // Proven is a run without the times that no fault stands behind: those of a gateway that did not
 // have the fault, and all of a run, or an earlier one, whose fault failed or was not measured. The
-// coordinator stores nothing else; readers apply it to what earlier versions have stored.
+// coordinator stores nothing else; readers apply it to stored runs, which may still have such times.
 func Proven(r federation.DrillRun) federation.DrillRun {
 	void := func(reason string) bool { return reason == ReasonFaultFailed || reason == ReasonNotMeasured }
 	r.Readings, r.History = slices.Clone(r.Readings), slices.Clone(r.History)

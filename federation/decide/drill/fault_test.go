@@ -104,7 +104,7 @@ func TestAFaultThatFailsEndsTheDrillAtOnceAndLeavesNoTime(t *testing.T) {
 	}
 }
 
-// Gateways of the first release tell of a refused filter only by a reading that is not Injected, with all its times.
+// A reading that is not Injected may have all its times.
 func TestAReadingWithoutItsFaultShowsNoTimeAndEndsTheDrill(t *testing.T) {
 	r := newRig(t)
 	r.ask("d", "a", nil)

@@ -155,7 +155,7 @@ func TestAPromotionThatCouldNotServeIsRefused(t *testing.T) {
 	}
 }
 
-// An author of an earlier release deletes a policy without keeping its fence, and writes it without its number.
+// The store may lack the kept fence of a deleted policy, and may have a policy without its number.
 func TestAnExporterWhosePolicyHasLostItsNumber(t *testing.T) {
 	for name, c := range map[string]struct {
 		active  federation.Active

@@ -64,7 +64,7 @@ func (s *statements) leads() bool { return s.own.Term > s.highest }
 func (s *statements) open() bool { return s.own.State == federation.FenceHeld && s.leads() }
 
 // holds says that the policy names us, and that we have served under the last promotion. We then serve on, although
-// the policy has lost its number, as it does to an author of an earlier release. An exporter that the last
+// the policy has lost its number, as stored policies may have. An exporter that the last
 // promotion has kept closed has stated that it lacks a lease.
 func (s *statements) holds(in *Inputs) bool {
 	return in.Active.Cluster == in.Self && s.open() && s.own.Promotion == s.promotion && s.own.Lacks == ""

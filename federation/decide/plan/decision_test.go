@@ -25,7 +25,7 @@ func found(cluster federation.ClusterName, kind federation.DrillEvidence, failur
 	return []federation.Finding{{Service: port, Cluster: cluster, At: time.Unix(60, 0), Evidence: kind, Failure: failure}}
 }
 
-// The outcomes are those of release 0.7.0, by the first letters of proceed, warn and refuse.
+// The outcomes are given by the first letters of proceed, warn and refuse.
 func TestTheOutcomeOfAMoveForEachEvidence(t *testing.T) {
 	const calls, checks, dials = federation.EvidenceCalls, federation.EvidenceChecks, federation.EvidenceConnections
 	looks := [][]federation.Finding{nil, found("", dials, ""), found("", dials, "refused"), found("", checks, ""), found("", checks, "500")}

@@ -108,7 +108,7 @@ func (a atlas) readyIn(cluster federation.ClusterName, zone federation.Zone) (n 
 func obstacle(m federation.Member, z DrainedZone, drained []federation.Zone) string {
 	switch {
 	case !slices.ContainsFunc(m.Gateways, func(g federation.GatewayAddress) bool { return g.Zone != "" }):
-		return fmt.Sprintf("cluster %s does not tell the zones of its gateways, so it may not follow a drain of %s: upgrade Causeway there, and label its gateways' nodes", m.Name, z.Zone)
+		return fmt.Sprintf("cluster %s does not tell the zones of its gateways, so it may not follow a drain of %s: label its gateways' nodes", m.Name, z.Zone)
 	case len(z.Gateways) > 0 && len(m.GatewaysIn(drained...)) == len(m.Gateways):
 		return fmt.Sprintf("%s is the last zone with gateways of cluster %s: start one in another zone, or drain the cluster", z.Zone, m.Name)
 	}

@@ -46,8 +46,8 @@ func TestTheDrainOfAZoneIsPreviewedAndGuarded(t *testing.T) {
 
 	w = zoned()
 	w.Inputs.Members["us-east"] = federation.Member{Name: "us-east", Region: "us-east", Gateways: []federation.GatewayAddress{{Instance: "gw-0"}}}
-	if p = mustMake(t, w, drainZone("a")); !strings.Contains(p.ZoneObstacle(), "upgrade Causeway there") {
-		t.Errorf("an earlier release: %+v", p)
+	if p = mustMake(t, w, drainZone("a")); !strings.Contains(p.ZoneObstacle(), "label its gateways' nodes") {
+		t.Errorf("gateways without zones: %+v", p)
 	}
 }
 

@@ -35,7 +35,7 @@ func TestTheLostRegionsUsersComeToTheOther(t *testing.T) {
 	declared, measured := ownCallers(federation.Measure{Known: true, PerMille: 800}), ownCallers(federation.Measure{})
 	want(declared, routing.Surge{Load: 1.6, LoadKnown: true, PerPod: 2, Pods: 10, PodsNeeded: 16})
 	want(measured, routing.Surge{PerPod: 2, Pods: 10, PodsNeeded: 20})
-	delete(measured.Rates, "eu-west") // an older member
+	delete(measured.Rates, "eu-west") // a member whose rates are unknown
 	want(measured, routing.Surge{Pods: 10})
 
 	declared.Inputs.Self, measured.Inputs.Self = "us-west", "us-west"

@@ -124,7 +124,7 @@ func TestWhatNoGatewayHasMeasuredIsUnknown(t *testing.T) {
 	w.faults = faults{slow: time.Second, slowShare: 1}
 	wantSentence(t, w.last(20*time.Second), explain.CauseUndecided, "do not tell their own time")
 
-	w.input.Requests = table.Requests{checkout: {home: {Count: 100, Failed: 60}}} // from a caller's gateway of 0.7.0
+	w.input.Requests = table.Requests{checkout: {home: {Count: 100, Failed: 60}}} // failures without a source
 	wantSentence(t, w.observe().Of(checkout), explain.CauseUndecided, "60 of 100 calls failed", "do not tell who")
 }
 

@@ -56,7 +56,7 @@ type world struct {
 	sigma, polls  float64
 	pollTime      time.Duration
 	pollsAnswered bool
-	// untold: the exporter's gateways are of release 0.7.0.
+	// untold: the exporter's gateways do not tell the pods' time.
 	untold bool
 	faults faults
 	// outliers and pool are reported as they are.

@@ -60,7 +60,7 @@ func nameConstraints(c *x509.Certificate) []byte {
 func (f Followed) Follow(federationName string, cluster federation.ClusterName, base []byte, h History) Followed {
 	signer := identity.ID{TrustDomain: f.Domain, Federation: federationName, Cluster: cluster, Role: identity.RoleOperator}
 	for _, u := range h {
-		// Release 0.9.0 has saved the number of an update to static roots, and not what it renews.
+		// Stored state may have the number of an update to static roots, and not what it renews.
 		if u.Sequence < f.Sequence || u.Sequence == f.Sequence && (f.Origin != Static || f.Renewed != "") {
 			continue
 		}

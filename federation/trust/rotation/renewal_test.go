@@ -29,7 +29,7 @@ func TestAnExpiredRootIsExtendedOnlyByItsOwnKey(t *testing.T) {
 	}
 	saved := rotation.Followed{Domain: domain, Origin: rotation.Static, Keys: rotation.Keys{Sequence: own.Sequence}}
 	if saved.Follow("demo", "a", expired, rotation.History{own}).Renewed == "" {
-		t.Error("a renewal whose number an earlier release has saved is not followed")
+		t.Error("a renewal of which only the number is saved is not followed")
 	}
 	both := update(leaf(renewed, "a", identity.RoleOperator), 2, renewed, stranger)
 	if got := follow(rotation.Followed{Origin: rotation.Static}, renewed, both); strings.Contains(got.Renewed, string(stranger.CertPEM)) {

@@ -17,7 +17,7 @@ func TestANoteFollowsATimingOrNone(t *testing.T) {
 			t.Errorf("after %+v: got %+v and %+v", timing, parseNote(b), parseTiming(b))
 		}
 		if got := parseNote(timing.append(nil)); got != (PodNote{}) {
-			t.Errorf("of an earlier release: got %+v", got)
+			t.Errorf("without a note: got %+v", got)
 		}
 	}
 	for _, untrue := range []string{"\x00\x50\xff\x01\x01", "\x00\x50\x06\x01\x02"} {

@@ -81,7 +81,7 @@ func appendFields(b []byte, fields h2.Fields) []byte {
 	return b
 }
 
-// appendPod appends the payload of a recordPod. Choice.Detour is one more byte behind the note, which release 0.9.0 ignores.
+// appendPod appends the payload of a recordPod. Choice.Detour is one more byte behind the note.
 func appendPod(b []byte, c Choice, t Timing, n PodNote) []byte {
 	b = n.append(t.append(append(binary.BigEndian.AppendUint32(b, c.Pod), flag(c.Another))))
 	if c.Detour {

@@ -19,7 +19,7 @@ func currentBoot() string {
 	return strings.TrimSpace(string(id)) + " " + networkNamespace()
 }
 
-// rebooted reports whether the table was saved in an earlier boot. Earlier releases have not recorded theirs.
+// rebooted reports whether the table was saved in an earlier boot. Stored tables may name none.
 func (k *Keeper) rebooted() bool {
 	saved, err := os.ReadFile(k.path + bootSuffix)
 	return !errors.Is(err, fs.ErrNotExist) && string(saved) != k.boot

@@ -176,5 +176,5 @@ func TestAfterARebootNoPodHasAnAddress(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, name+bootSuffix)); err != nil {
 		t.Fatal(err)
 	}
-	want("of a file from an earlier release", true)
+	want("of a stored table that names no boot", true)
 }

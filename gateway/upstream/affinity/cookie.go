@@ -21,8 +21,8 @@ import (
 // The port's cookie is named after the policy's cookie and the port's ID, as in route-1f0c93ab, so that no other service of the host
 // and no application has its name. It holds the key (8 bytes), two pins (8 each) and its position (1).
 //
-// The plain cookie has the policy's name, the key and the first pin. It is all that gateways of release 0.8.0 read, and they replace
-// any other format. It counts where a request lacks the port's cookie.
+// The plain cookie has the policy's name, the key and the first pin. Browsers may have stored only this one.
+// It counts where a request lacks the port's cookie.
 //
 // Under SameSite=Strict a browser sends neither with a link or a redirect from another site. A third cookie, with SameSite=Lax and
 // laxSuffix behind its name, then repeats the port's cookie. It is no credential, so it lets another site do nothing.
@@ -153,7 +153,7 @@ func values(h httprule.Header, header string) (all []string) {
 	return all
 }
 
-// plain returns the plain cookie, if it was set for this port by this release or a later one.
+// plain returns the plain cookie, if its checksum says that it was set for this port.
 func (j *jar) plain() value {
 	for _, text := range slices.Backward(j.named) {
 		if v := parse(text, plainLen); v.setFor(j.port) {
@@ -182,7 +182,7 @@ func (j *jar) session() value {
 		switch v := parse(text, plainLen); {
 		case j.isGateways(text): // the pin is another port's
 			return value{key: v.key}
-		case v.key != 0: // of release 0.8.0, or the application's, whose pin then names no cluster
+		case v.key != 0: // a stored one without the checksum, or the application's, whose pin then names no cluster
 			return v
 		case hashed.key == 0:
 			hashed.key = hashKey(text)

@@ -7,8 +7,7 @@ import (
 )
 
 // udpSuffix marks the service name of a UDP port in a batch. A batch has no field for a protocol,
-// and release 1016494 refuses one with a flag that it does not know. No Service can have a slash in
-// its name, so that release verifies, holds and relays the record, and never routes by it.
+// and no Service can have a slash in its name.
 const udpSuffix = "/UDP"
 
 // portToWire is a port as a batch names and orders it: without a protocol.

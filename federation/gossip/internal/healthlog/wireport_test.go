@@ -10,9 +10,8 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// Release 1016494 must accept the batch, which takes its order of items, and must find nothing in
-// it about a TCP port but that port's own record.
-func TestUDPRecordIsThatOfAnotherServiceToTheRelease(t *testing.T) {
+// Peers accept a batch only in this order of items.
+func TestUDPRecordTravelsAsThatOfAnotherService(t *testing.T) {
 	record := func(name string, number uint16, protocol federation.Protocol, ready uint32) Item {
 		port := federation.ServicePort{Service: federation.ServiceName{Namespace: "kube", Name: name}, Port: number, Protocol: protocol}
 		return Item{Port: port, Health: federation.Health{Ready: ready, Total: 9}}

@@ -7,8 +7,7 @@ import (
 )
 
 // checkZone carries Health.Failing in a batch: it is the last zone, and counts the thousandths of the
-// endpoints that pass as ready. Releases up to 77b1f223 refuse a batch with a flag that they do not know.
-// They verify, hold and relay this zone like any other, and route by none. No node's zone has a slash.
+// endpoints that pass as ready. No node's zone has a slash.
 const checkZone federation.Zone = "health-check/passing"
 
 // checkTotal is the total of checkZone.

@@ -11,8 +11,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// Earlier releases must accept the batch, so it has to be one that they could have written.
-func TestACheckResultIsOneMoreZoneToEarlierReleases(t *testing.T) {
+func TestACheckResultTravelsAsOneMoreZone(t *testing.T) {
 	batch := func(h federation.Health) Batch {
 		return Batch{Version: federation.Version{Epoch: 1, Sequence: 1}, Items: []Item{{Port: wirePort, Health: h}}}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // These keys lie among an author's admissions and policies, so that its role in the store covers them
-// already. Earlier releases parse no key of their lengths, and skip them.
+// already.
 const (
 	// Charters is the kind of admissions/<author>/charter. KindOf says Admissions.
 	Charters Kind = "charter"

@@ -19,8 +19,8 @@ type drainValue struct {
 	For string `json:"for"`
 	By  string `json:"by"`
 	Why string `json:"why"`
-	// Zone leaves Region and Cluster empty, so that a release without zones refuses the value instead of
-	// draining a whole cluster. It counts only then: such a release keeps the field when it writes the key.
+	// Zone leaves Region and Cluster empty. It counts only then: a stored value may have kept it
+	// from an earlier drain of the same name.
 	Zone *zoneValue `json:"zone,omitempty"`
 	// Options is left out until one is set.
 	Options *drainOptions `json:"options,omitempty"`

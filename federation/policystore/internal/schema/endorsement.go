@@ -7,7 +7,7 @@ import (
 )
 
 // Endorsements is the kind of exports/<cluster>/endorsement, in which a former author names its last charter. The key
-// lies among the exports, which every member may write. Earlier releases skip a key of that length. KindOf says Exports.
+// lies among the exports, which every member may write. KindOf says Exports.
 const Endorsements Kind = "endorsement"
 
 // MaxEndorsedRecords bounds the records that one removal lists, so that it fits into a value.

@@ -7,8 +7,7 @@ import (
 )
 
 // ExportRules is the kind of the key policies/<author>/exporters. It lies among the author's policies so
-// that every author's role in the store covers it already. No policy has a key of that length, and
-// earlier releases skip it.
+// that every author's role in the store covers it already. No policy has a key of that length.
 const ExportRules Kind = "exporters"
 
 type exportRulesValue struct {

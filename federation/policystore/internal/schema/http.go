@@ -7,8 +7,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// httpValue is a federation.HTTPPolicy. Durations are Go durations; "" is none. Readers that
-// predate it skip it and follow the rest of the policy.
+// httpValue is a federation.HTTPPolicy. Durations are Go durations; "" is none.
 type httpValue struct {
 	Timeout       string        `json:"timeout,omitempty"`
 	PerTryTimeout string        `json:"perTryTimeout,omitempty"`

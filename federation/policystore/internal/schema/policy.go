@@ -42,7 +42,7 @@ type versionValue struct {
 	Reach *reachValue `json:"reach"`
 	// Rules are all that versions before them do not know; nil if none is set.
 	Rules *rulesValue `json:"rules"`
-	// Active is an activeValue. It is not among Rules, so that an author of an earlier release keeps it.
+	// Active is an activeValue.
 	Active json.RawMessage `json:"active,omitempty"`
 }
 

@@ -8,8 +8,7 @@ import (
 )
 
 // Removals is the kind of admissions/<author>/<cluster>/removed/v1. The keys lie among the admissions, so
-// that the role which a store already gives an author covers them. Earlier releases do not parse a key of
-// five parts, and skip it. KindOf says Admissions.
+// that the role which a store already gives an author covers them. KindOf says Admissions.
 const Removals Kind = "removals"
 
 type removalValue struct {

@@ -8,10 +8,10 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-// serviceValue is the part of an export that release 1016494 does not read. Every field is
+// serviceValue is the part of an export that has its other ports, properties and pods. Every field is
 // always written: encodeValue keeps the old value of one that is left out.
 type serviceValue struct {
-	// OtherPorts are not in "ports", all of which that release takes for TCP.
+	// OtherPorts are not in "ports", which has only TCP ports.
 	OtherPorts []portValue      `json:"otherPorts"`
 	Properties *propertiesValue `json:"properties"`
 	Pods       []podSetValue    `json:"pods"`

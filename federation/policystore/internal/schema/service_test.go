@@ -57,7 +57,7 @@ func TestPropertiesPortsAndPodsComeBackAndAreTakenBack(t *testing.T) {
 	}
 }
 
-func TestReleasedReaderFindsOnlyTCPPorts(t *testing.T) {
+func TestTheFieldPortsHasOnlyTCPPorts(t *testing.T) {
 	value, err := EncodeExport(largestExport(), nil)
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 )
 
 // SharedAccess is the kind of the key exports/<cluster>/<namespace>/<name>/access. It lies among the cluster's exports so
-// that its role in the store covers it already. Release 0.9.0 skips it.
+// that its role in the store covers it already.
 const SharedAccess Kind = "access"
 
 // sharedAccessValue has policies in the JSON of the gateways' kept table, which is a stored format too.

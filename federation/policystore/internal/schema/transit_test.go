@@ -7,7 +7,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-func TestTransitEndsWithItsSettingOrAnOlderLeader(t *testing.T) {
+func TestTransitEndsWithItsSettingOrItsEpoch(t *testing.T) {
 	encode := func(on bool, old []byte) []byte {
 		value, err := EncodeMember(federation.Member{InstanceID: "a", Epoch: 7, Transit: on}, old)
 		if err != nil {
@@ -20,11 +20,11 @@ func TestTransitEndsWithItsSettingOrAnOlderLeader(t *testing.T) {
 		value []byte
 		want  bool
 	}{
-		"never set":    {encode(false, nil), false},
-		"set":          {current, true},
-		"switched off": {encode(false, current), false},
-		"on again":     {encode(true, encode(false, current)), true},
-		"an older leader, which keeps unknown fields": {bytes.Replace(current, []byte(`"epoch":7`), []byte(`"epoch":8`), 1), false},
+		"never set":                  {encode(false, nil), false},
+		"set":                        {current, true},
+		"switched off":               {encode(false, current), false},
+		"on again":                   {encode(true, encode(false, current)), true},
+		"kept from an earlier epoch": {bytes.Replace(current, []byte(`"epoch":7`), []byte(`"epoch":8`), 1), false},
 	} {
 		if m, err := DecodeMember(Ref{}, c.value); err != nil || m.Transit != c.want {
 			t.Errorf("%s: Transit is %t, %v", name, m.Transit, err)

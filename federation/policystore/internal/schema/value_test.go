@@ -76,7 +76,7 @@ func TestAnExportWhoseResidencyANewerVersionWroteIsClosed(t *testing.T) {
 	}
 	x, err := DecodeExport(Ref{}, []byte(`{"schemaVersion":1,"order":1}`))
 	if err != nil || x.Residency.Asks() {
-		t.Errorf("an older version's asks for %+v, %v", x.Residency, err)
+		t.Errorf("a stored export without a residency asks for %+v, %v", x.Residency, err)
 	}
 }
 

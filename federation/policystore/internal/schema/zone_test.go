@@ -7,7 +7,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 )
 
-func TestAnEarlierReleaseCannotTakeTheDrainOfAZoneForThatOfItsCluster(t *testing.T) {
+func TestTheDrainOfAZoneIsNotStoredAsThatOfItsCluster(t *testing.T) {
 	at := Ref{Cluster: "a", Name: "night"}
 	d := federation.Drain{ID: federation.PolicyID{Origin: "a", Name: "night"}, Zone: "z1", Cluster: "b", Revision: 7}
 	text, err := EncodeDrain(d, nil)
@@ -19,7 +19,7 @@ func TestAnEarlierReleaseCannotTakeTheDrainOfAZoneForThatOfItsCluster(t *testing
 	}
 	var earlier struct{ Region, Cluster string }
 	if err := json.Unmarshal(text, &earlier); err != nil || earlier.Region+earlier.Cluster != "" {
-		t.Errorf("an earlier release reads %+v, %v", earlier, err)
+		t.Errorf("beside the zone, the value has %+v, %v", earlier, err)
 	}
 
 	d.Zone = ""

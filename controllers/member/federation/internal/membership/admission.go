@@ -120,8 +120,8 @@ func (m *admission) apply(s *engine.Settings) {
 	}
 }
 
-// locateInviter takes a founder's location from its registration, once, if its answer had none. A founder of 0.5.0 or earlier
-// states none without authority.authors.
+// locateInviter takes a founder's location from its registration, once, if its answer had none. A stored admission
+// may have none if the founder had no authority.authors.
 func (d *Driver) locateInviter(ctx context.Context, f *api.MeshFederation) error {
 	m := d.admission
 	if m == nil || len(m.Welcome.Authors)+len(m.Welcome.Locations) > 0 {

@@ -112,7 +112,7 @@ func (f facts) foundedElsewhere() bool {
 	return wouldFound && f.waited && !f.toldToFound
 }
 
-// foundedHere reports whether this cluster founded the federation. Older releases wrote no founding.Record, so a running
+// foundedHere reports whether this cluster founded the federation. A founder's stored state may lack the founding.Record, so a running
 // member with a founder's spec counts too.
 func (f facts) foundedHere() bool {
 	unrecorded := f.running() && f.founderSpec
