@@ -141,7 +141,7 @@ chart-test: prerequisites ## only the tests of the Helm chart, the kustomize bas
 .PHONY: lint
 lint: prerequisites ## gofmt, go vet, and golangci-lint on all files but those of the first release (hack/unlinted)
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "not gofmt-ed:"; echo "$$out"; exit 1; }
-	go vet ./... && go vet -tags e2ekind ./e2e/kind/... && go vet -tags bench,meshes ./... && go vet -C hack/packaging ./...
+	go vet ./... && go vet -tags e2ekind ./e2e/kind/... && go vet -tags bench,meshes,upgrades ./... && go vet -C hack/packaging ./...
 	@hack/lint-test.sh
 	hack/lint.sh
 
@@ -218,6 +218,11 @@ soak: build ## check for leaks with CONNS= (100000) connections through two gate
 .PHONY: compat
 compat: assets build ## check the commands, JSON, admin routes, CRDs, chart values and metrics of the latest release, and the stored data of all; RUN= selects
 	@hack/compat.sh $(if $(RUN),-run '$(RUN)')
+
+.PHONY: upgrade-test
+upgrade-test: packaging-tools build ## install the latest release, upgrade, roll back and uninstall with causewayctl, Helm 3, Helm 4 and kustomize; needs micromamba
+	@hack/previous.sh --binaries && hack/previous-installer.sh && hack/gitops-tools.sh
+	@hack/test.sh ./cmd/internal/install -tags upgrades -count=1 $(VERBOSITY) -timeout 15m -run '^TestEveryTool$(if $(RUN),/$(RUN))'
 
 # KIND_NODE_IMAGE and KIND_CONFIG go to kind; E2E_EXEC goes before the test, for an engine in a network
 # namespace of its own; E2E_KEEP=1 leaves the clusters up, E2E_REUSE=1 takes those that are. docs/design/testing.md has the rest.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Puts causewayctl and the chart of the previous version into bin/previous-installer. A second run builds nothing.
+# Puts causewayctl, config and docs of the previous version into bin/previous-installer. A second run builds nothing.
 # PREVIOUS=<commit> takes another one.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -11,6 +11,6 @@ git archive "$commit" | tar -x -C "$src"
 rm -rf "$out"
 mkdir -p "$out"
 (cd "$src" && "$hack/go-build.sh" 'previous causewayctl' "$out/" '-s -w -X github.com/causeway-mesh/causeway/federation/version.Version=previous' ./cmd/causewayctl)
-cp -r "$src/config/chart" "$out/chart"
-sed -i 's/^appVersion: .*/appVersion: previous/' "$out/chart/Chart.yaml"
+cp -r "$src/config" "$src/docs" "$out"
+sed -i 's/^appVersion: .*/appVersion: previous/' "$out/config/chart/Chart.yaml"
 printf '%s' "$commit" >"$out/.commit"

@@ -37,7 +37,7 @@ func (s *takeoverStory) adopt(t *testing.T) {
 		text, err := releasedCtl(within(t, healthy), cluster, in, command)
 		return must(t, text, err)
 	}
-	const options = " --expose NodePort --dns skip --set dns.replicas=1"
+	const options = " --expose NodePort --image-repository causeway --dns skip --set dns.replicas=1"
 	for _, cluster := range clusters() {
 		if furnish(t, cluster); cluster == lost {
 			released(lost, "", "init --federation prod --region us-east --jurisdiction US"+options)
@@ -50,7 +50,7 @@ func (s *takeoverStory) adopt(t *testing.T) {
 	kubectl(t, backup, system, "delete", "secret", "--selector=owner=helm,name=causeway")
 	s.upgraded = s.commit()
 	s.released = s.upgraded
-	s.released.chart, s.released.tag = filepath.Join(bin, "previous-installer", "chart"), "previous"
+	s.released.chart, s.released.tag = filepath.Join(bin, "previous-installer", "config", "chart"), "previous"
 	s.sync(t, s.released, healthy)
 	kubectl(t, lost, "--namespace=shop", "wait", "routingpolicy/db", "--for=jsonpath={.status.active.phase}=Open", "--timeout=2m", "--request-timeout=0")
 	s.startCalls(t)

@@ -23,8 +23,8 @@ func TestCIChoosesAnEngineAndListsWhatItSkips(t *testing.T) {
 		"the lab's socket":          {root + "export DOCKER_HOST=unix://$PWD/kindlab/docker.sock; ", "lab", ""},
 		"the lab without root":      {user + noEngine, "", "debian_packages," + kindStages},
 		"no MkDocs":                 {root + "echo 'exit 1' >>hack/docs/mkdocs.sh; ", "stock", "await docs"},
-		"a shallow clone":           {root + noLab + "echo 0123456789012345678901234567890123456789 0.1.0 >hack/releases; ", "", "make compat SHORT=1,await tools,make e2e-kind SHORT=1"},
-		"a tarball":                 {root + noLab + "rm -rf .git; ", "", "make compat SHORT=1,await lint,await lint-workflows,await tools,make verify,make e2e-kind SHORT=1"},
+		"a shallow clone":           {root + noLab + "echo 0123456789012345678901234567890123456789 0.1.0 >hack/releases; ", "", "make compat SHORT=1,await tools,make upgrade-test,make e2e-kind SHORT=1"},
+		"a tarball":                 {root + noLab + "rm -rf .git; ", "", "make compat SHORT=1,await lint,await lint-workflows,await tools,make upgrade-test,make verify,make e2e-kind SHORT=1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := withStubbedCI(t)
@@ -56,7 +56,7 @@ func withStubbedCI(t *testing.T) *shell {
 	t.Helper()
 	s := newShell(t)
 	s.env = append(s.env, "KINDLAB_SH=lab.sh", "KINDLAB=", "DOCKER_HOST=", "E2E_EXEC=")
-	for _, program := range []string{"id", "docker", "kind", "go", "apt-get", "chromium"} {
+	for _, program := range []string{"id", "docker", "kind", "go", "apt-get", "chromium", "micromamba"} {
 		s.stub(program, "")
 	}
 	s.stub("make", `[ "$1" != e2e-kind ] || echo "kind runs on ${E2E_EXEC:-stock}"`)

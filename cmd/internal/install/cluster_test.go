@@ -35,6 +35,9 @@ import (
 // pod runs: a test writes the status that the workloads and the operator would. The kind suite has those.
 var server *controllertest.APIServer
 
+// adminKubeconfig is the file with which other programs reach the server.
+var adminKubeconfig string
+
 const corefile = ".:53 {\n    kubernetes cluster.local\n    reload\n}\n"
 
 func TestMain(m *testing.M) {
@@ -56,17 +59,12 @@ func withServer(m *testing.M) (err error) {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	c, kubeconfig := server.Config, filepath.Join(dir, "kubeconfig")
-	err = clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters:  map[string]*clientcmdapi.Cluster{"test": {Server: c.Host, CertificateAuthorityData: c.CAData}},
-		AuthInfos: map[string]*clientcmdapi.AuthInfo{"test": {ClientCertificateData: c.CertData, ClientKeyData: c.KeyData}},
-		Contexts:  map[string]*clientcmdapi.Context{"test": {Cluster: "test", AuthInfo: "test"}}, CurrentContext: "test",
-	}, kubeconfig)
-	if err != nil {
+	adminKubeconfig = filepath.Join(dir, "kubeconfig")
+	if err := writeKubeconfig(adminKubeconfig, &clientcmdapi.AuthInfo{ClientCertificateData: server.Config.CertData, ClientKeyData: server.Config.KeyData}); err != nil {
 		return err
 	}
 	manager := exec.Command("../../../bin/kube-controller-manager", //nolint:gosec // built by make assets
-		"--kubeconfig", kubeconfig, "--controllers=namespace", "--leader-elect=false", "--secure-port=0")
+		"--kubeconfig", adminKubeconfig, "--controllers=namespace", "--leader-elect=false", "--secure-port=0")
 	if err := manager.Start(); err != nil {
 		return fmt.Errorf("%w: run `make assets` first", err)
 	}
@@ -75,6 +73,14 @@ func withServer(m *testing.M) (err error) {
 		return errors.New("tests failed")
 	}
 	return nil
+}
+
+func writeKubeconfig(path string, user *clientcmdapi.AuthInfo) error {
+	return clientcmd.WriteToFile(clientcmdapi.Config{
+		Clusters:  map[string]*clientcmdapi.Cluster{"test": {Server: server.Config.Host, CertificateAuthorityData: server.Config.CAData}},
+		AuthInfos: map[string]*clientcmdapi.AuthInfo{"test": user},
+		Contexts:  map[string]*clientcmdapi.Context{"test": {Cluster: "test", AuthInfo: "test"}}, CurrentContext: "test",
+	}, path)
 }
 
 // cluster is one test's use of the API server, which it leaves without Causeway.

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/install"
@@ -57,7 +59,7 @@ func TestAnUpgradeThatStopsHasChangedNothing(t *testing.T) {
 
 	stops(install.UpgradeOptions{ChartOptions: set("store.size=8Gi"), DryRun: true}, "keep store.size=4Gi", "PersistentVolumeClaim")
 	stops(install.UpgradeOptions{ChartOptions: set("gateway.resources.requests.memory=64Gi"), Force: true}, "causeway-gateway", "less than or equal to memory limit")
-	stops(install.UpgradeOptions{ChartOptions: set("gateway.replicas=3", "gateway.expose.type=NodePort", "gateway.expose.nodePorts={31001,31002,80}")}, "causeway-gateway-2", "not in the valid range")
+	stops(install.UpgradeOptions{ChartOptions: set("gateway.replicas=3", "gateway.expose.annotations.no spaces=x")}, "failed to create", "causeway-gateway-2", "no spaces")
 	unchangedBy(func() {
 		c.wantError(release.New(server.Config, "dev").Change(t.Context(), release.Values{"operator": map[string]any{"podLabels": map[string]any{"team": "no spaces"}}}), "no spaces")
 	})
@@ -69,6 +71,11 @@ func TestAnUpgradeThatStopsHasChangedNothing(t *testing.T) {
 	})
 
 	t.Log("An upgrade brings back the CRDs, without which no dry run is possible.")
+	c.must(c.kube.Delete(t.Context(), &admissionv1.ValidatingAdmissionPolicyBinding{Name: "causeway-deletions"}))
+	c.await("the guard to go", func() bool {
+		crd := &metav1.PartialObjectMetadata{APIVersion: "apiextensions.k8s.io/v1", Kind: "CustomResourceDefinition", Name: "routingpolicies." + api.GroupName}
+		return c.kube.Delete(t.Context(), crd, client.DryRunAll) == nil
+	})
 	c.must(server.Uninstall(controllertest.Causeway))
 	c.await("the kind to go", func() bool {
 		kube, err := server.NewClient()
