@@ -249,7 +249,7 @@ func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) erro
 	case errors.Is(err, ErrNotInstalled):
 		install := action.NewInstall(cfg)
 		install.ReleaseName, install.Namespace = Name, Namespace
-		install.SkipCRDs, install.DisableHooks = true, true
+		install.SkipCRDs, install.DisableHooks, install.DisableOpenAPIValidation = true, true, true
 		install.ServerSideApply, install.WaitStrategy = false, kube.HookOnlyStrategy
 		_, err = install.RunWithContext(ctx, ch, values)
 	case err == nil:
@@ -277,6 +277,8 @@ func (c *Client) upgrade(ctx context.Context, cfg *action.Configuration, last *h
 	up := action.NewUpgrade(cfg)
 	up.Namespace, up.MaxHistory = Namespace, maxHistory
 	up.ResetValues, up.DisableHooks = true, true
+	// That validation reads the API server's whole schema, only to learn that the server validates by itself.
+	up.DisableOpenAPIValidation = true
 	// A server-side apply would fail on each field that kubectl or the helm command has set since.
 	up.ServerSideApply, up.WaitStrategy = "false", kube.HookOnlyStrategy
 	if _, err := up.RunWithContext(ctx, Name, ch, values); err != nil {
