@@ -1730,7 +1730,7 @@ spec:
                     reachedBy:
                       description: |-
                         reachedBy is how many other clusters have a heartbeat connection to this replica. It is
-                        unset for a gateway of a release that does not report this.
+                        unset while the replica has not reported this.
                       format: int32
                       type: integer
                   required:
