@@ -2,11 +2,17 @@
 # For `go test -exec`: runs a package's tests, and adds a line to the file that TEST_TIMES names: seconds of wall time,
 # seconds of CPU time with that of the servers that they started, and the package.
 #   hack/timed.sh BINARY FLAGS…
-#   hack/timed.sh --dearest   prints the ten packages of that file that took longest, each summed over its runs
+#   hack/timed.sh --dearest   prints the ten packages of that file that took longest, each summed over its runs, and then the
+#                             twenty such chapters, which e2e/internal/timing adds
 set -u
 if [ "$1" = --dearest ]; then
-  printf '%7s %7s  %s\n' wall CPU package
-  LC_ALL=C awk '{ wall[$3] += $1; cpu[$3] += $2 } END { for (p in wall) printf "%6.0fs %6.0fs  %s\n", wall[p], cpu[p], p }' "$TEST_TIMES" | sort -rn | sed 10q
+  dearest() { # HEADING, 1 for chapters or 0 for packages, COUNT
+    printf '%7s %7s  %s\n' wall CPU "$1"
+    LC_ALL=C awk -v chapters="$2" '($3 ~ /^Test/) == chapters { wall[$3] += $1; cpu[$3] += $2 }
+      END { for (p in wall) printf "%6.0fs %6.0fs  %s\n", wall[p], cpu[p], p }' "$TEST_TIMES" | sort -rn | sed -n "1,$3p"
+  }
+  dearest package 0 10
+  dearest chapter 1 20
   exit
 fi
 

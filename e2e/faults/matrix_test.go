@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/e2e/wan"
 	"github.com/causeway-mesh/causeway/federation"
 )
@@ -150,6 +151,7 @@ func TestFaults(t *testing.T) {
 	s := newStage(t, size, *perRegion)
 	for _, sc := range chosen {
 		t.Run(fmt.Sprintf("row %d: %s", sc.row, sc.name), func(t *testing.T) {
+			timing.RecordCost(t)
 			before := s.wire.Report().Streams
 			s.play(t, sc)
 			t.Logf("%d TCP streams began between clusters", s.wire.Report().Streams-before)

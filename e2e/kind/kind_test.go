@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
+	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
@@ -86,6 +87,7 @@ func TestCauseway(t *testing.T) {
 			if chapter.name != "MCSConformance" { // a suite with timeouts of its own
 				watchdog.Start(t, hangAfter)
 			}
+			timing.RecordCost(t)
 			chapter.play(t)
 			if !t.Failed() {
 				if err := done.Pass(chapter.name); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/e2e/internal/watchdog"
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
@@ -30,7 +31,7 @@ func playStory(t *testing.T, chapters ...chapter) {
 		t.Skip("passed in the run that this one resumes")
 	}
 	for _, c := range chapters {
-		if !t.Run(c.name, func(t *testing.T) { watchdog.Start(t, hangAfter); c.play(t) }) {
+		if !t.Run(c.name, func(t *testing.T) { timing.RecordCost(t); watchdog.Start(t, hangAfter); c.play(t) }) {
 			return
 		}
 	}

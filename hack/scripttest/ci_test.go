@@ -43,10 +43,10 @@ func TestCIGoesOnAfterAFailureAndAHangAndNamesTheDearestPackages(t *testing.T) {
 	s := withStubbedCI(t)
 	s.stub("id", "echo 0")
 	s.stub("make", `case $1 in
-		test) seq 12 | sed 's/.*/& 1 package&/' >>"$TEST_TIMES"; exit 1 ;;
+		test) seq 12 | sed 's/.*/& 1 package&/' >>"$TEST_TIMES"; echo 99 1 TestStory/chapter >>"$TEST_TIMES"; exit 1 ;;
 		sim) sleep 60 ;;
 	esac`)
-	out := s.fails("AWAIT_SECONDS=3 .ci/run", "FAILED   make test RACE=1", "FAILED   await simulation", "ok       make e2e-kind SHORT=1")
+	out := s.fails("AWAIT_SECONDS=3 .ci/run", "FAILED   make test RACE=1", "FAILED   await simulation", "ok       make e2e-kind SHORT=1", "chapter\n    99s      1s  TestStory/chapter")
 	if got := submatches(`s  package(\d+)`, out); got != "12,11,10,9,8,7,6,5,4,3" {
 		t.Errorf("the dearest packages are %s", got)
 	}

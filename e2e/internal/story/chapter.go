@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/e2e/internal/timing"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/internal/polltest"
 )
@@ -25,6 +26,7 @@ func (c Ctl) Play(t *testing.T, name string, play func(*testing.T), after ...*Ch
 	t.Helper()
 	chapter := &Chapter{name: name, play: play, after: after}
 	t.Run(name, func(t *testing.T) {
+		timing.RecordCost(t)
 		t.Cleanup(func() { c.AwaitTidy(t, "") })
 		chapter.playOnce(t)
 	})

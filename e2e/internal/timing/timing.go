@@ -1,5 +1,5 @@
 // Package timing tells a missed time from a broken rule. On a shared machine the first may be the machine's fault,
-// so hack/test.sh may repeat its test once. Nothing else is ever repeated.
+// so hack/test.sh may repeat its test once. Nothing else is ever repeated. The package also records what each chapter costs.
 //
 // A Meter's methods may be called from any goroutine.
 package timing
@@ -82,10 +82,14 @@ func add(list, test, text string) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(list, os.O_APPEND|os.O_WRONLY, 0) //nolint:gosec // hack/test.sh has made it
+	return appendLine(list, fmt.Sprintf("%s\t%s\t%s\n", dir, test, text))
+}
+
+func appendLine(path, line string) error {
+	f, err := os.OpenFile(path, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600) //nolint:gosec // the test scripts name it
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(f, "%s\t%s\t%s\n", dir, test, text)
+	_, err = f.WriteString(line)
 	return errors.Join(err, f.Close())
 }
