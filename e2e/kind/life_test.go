@@ -46,8 +46,8 @@ func (s *lifeStory) play(t *testing.T) {
 	s.calls = map[string]*kind.Load{}
 	playStory(t,
 		chapter{"TheLastReleaseFoundsAFederation", s.found},
+		chapter{"HelmUpgradesAndRollsBack", s.judged(s.helmRoundTrip)},
 		chapter{"ItUpgradesInPlace", s.judged(s.upgrade)},
-		chapter{"TheFounderRollsBack", s.judged(s.rollBack)},
 		chapter{"ARegionIsTakenOutForMaintenance", s.judged(s.maintain)},
 		chapter{"OneCommandSpreadsStoreAndAuthors", s.judged(s.spread)},
 		chapter{"TheOldNameFallsBackAndComesHome", fallBack},
@@ -101,7 +101,7 @@ func releasedCtl(ctx context.Context, cluster, in, command string) (string, erro
 func (s *lifeStory) found(t *testing.T) {
 	ctx := within(t, 10*time.Minute)
 	inEveryCluster(t, func(cluster string) error { return errors.Join(emptied(ctx, cluster), startLingering(t, cluster)) })
-	_, err := releasedCtl(ctx, lost, "", "init --federation demo --jurisdiction US --expose NodePort --set gateway.extraArgs={--full-handshakes}")
+	_, err := releasedCtl(ctx, lost, "", "init --federation demo --jurisdiction US --expose NodePort --image-repository causeway")
 	noError(t, err)
 	inEveryCluster(t, func(cluster string) error {
 		if cluster == lost {
@@ -109,7 +109,7 @@ func (s *lifeStory) found(t *testing.T) {
 		}
 		token, err := releasedCtl(ctx, lost, "", "token create --cluster "+cluster+" --jurisdiction "+strings.ToUpper(cluster[:2]))
 		if err == nil {
-			_, err = releasedCtl(ctx, cluster, token, "join - --expose NodePort")
+			_, err = releasedCtl(ctx, cluster, token, "join - --expose NodePort --image-repository causeway")
 		}
 		return err
 	})
@@ -126,15 +126,6 @@ func (s *lifeStory) found(t *testing.T) {
 	}
 	s.answeredBy(t, lost)
 	s.began = time.Now()
-}
-
-func upgradeClusters(t *testing.T, names ...string) {
-	t.Helper()
-	_, err := tool(within(t, 10*time.Minute), "", "causewayctl", append([]string{"upgrade"}, names...)...)
-	noError(t, err)
-	for _, cluster := range names {
-		runsVersion(t, cluster, env("IMAGE_TAG"))
-	}
 }
 
 // runsVersion waits until both operators and both gateways of a cluster have an image tag.
@@ -160,20 +151,22 @@ func refuseSkip(t *testing.T) {
 func (s *lifeStory) upgrade(t *testing.T) {
 	runsVersion(t, lost, previous)
 	refuseSkip(t)
-	ctlIn(lost).Fails(t, "upgrade --accept-changes", "--full-handshakes", "nothing was changed")
-	story.Contains(t, ctl(t, lost, "upgrade --dry-run"), "# chart value gateway.extraArgs")
+	ctlIn(lost).Fails(t, "upgrade --set gateway.resources.requests.memory=64Gi", "memory limit", "nothing was changed")
+	story.Contains(t, ctl(t, lost, "upgrade --dry-run"), "would upgrade")
 	runsVersion(t, lost, previous)
-	ctl(t, lost, "upgrade --set-json gateway.extraArgs=[]")
+	ctl(t, lost, "upgrade")
 	runsVersion(t, lost, env("IMAGE_TAG"))
 	// The members of the previous release still follow the new founder's charter.
 	if text := ctl(t, lost, "authors"); strings.Contains(text, "Warning") {
 		t.Errorf("beside the previous release, the founder says:\n%s", text)
 	}
-	ruled(t).awaitAccess(lost, guardedName, api.ReasonMemberOutdated)
-	ctlIn(backup).Fails(t, "upgrade", "ServiceExport rules/guarded: it will enforce the AccessPolicies of "+lost, "kind: AccessPolicy")
+	s.guarded.holdsAtTheStandby(t)
 	inEveryCluster(t, func(cluster string) (err error) {
-		if cluster != lost {
-			_, err = tool(within(t, 10*time.Minute), "", "causewayctl", "upgrade", "--accept-changes", cluster)
+		switch ctx := within(t, 10*time.Minute); cluster {
+		case backup:
+			err = helmUpgrade(ctx, cluster)
+		case consumer:
+			_, err = tool(ctx, "", "causewayctl", "upgrade", cluster)
 		}
 		return err
 	})
@@ -192,19 +185,24 @@ func (s *lifeStory) upgrade(t *testing.T) {
 	ctlIn(lost).Fails(t, "upgrade --set cluster.jurisdiction=EU", "cluster locate")
 }
 
-// rollBack takes the step of docs/guide/upgrade.md, and upgrades again with Helm, whose hook stops at the values that have come back.
-func (s *lifeStory) rollBack(t *testing.T) {
-	noError(t, lab.Helm(t.Context(), lost, "rollback", "causeway", system, "--wait"))
+// helmUpgrade takes a cluster to this build as docs/guide/helm.md does.
+func helmUpgrade(ctx context.Context, cluster string, flags ...string) error {
+	args := []string{"upgrade", "causeway", filepath.Join(root, "config", "chart"), system, "--reuse-values", "--set-string", "image.tag=" + env("IMAGE_TAG"), "--wait"}
+	return lab.Helm(ctx, cluster, append(args, flags...)...)
+}
+
+// helmRoundTrip takes the founder, which has the store and serves the calls, to this build and back. Helm's hook refuses the first attempt.
+func (s *lifeStory) helmRoundTrip(t *testing.T) {
+	ctx := within(t, 12*time.Minute)
+	revision := kubectl(t, lost, system, "get", "secrets", "--selector", "owner=helm,status=deployed", "--output", "jsonpath={.items[0].metadata.labels.version}")
+	story.Contains(t, fmt.Sprint(helmUpgrade(ctx, lost, "--set", "store.size=8Gi")), "pre-upgrade hooks failed", "keep store.size=4Gi")
+	runsVersion(t, lost, previous)
+	noError(t, helmUpgrade(ctx, lost))
+	runsVersion(t, lost, env("IMAGE_TAG"))
+	awaitReady(t, lost)
+	noError(t, lab.Helm(ctx, lost, "rollback", "causeway", revision, system, "--wait"))
 	runsVersion(t, lost, previous)
 	awaitReady(t, lost)
-	upgrade := []string{"upgrade", "causeway", filepath.Join(root, "config", "chart"), system, "--reuse-values", "--set-string", "image.tag=" + env("IMAGE_TAG")}
-	if lab.Helm(t.Context(), lost, upgrade...) == nil {
-		t.Fatal("Helm has upgraded gateways that have --full-handshakes")
-	}
-	story.Contains(t, kubectl(t, lost, system, "logs", "job/causeway-check-upgrade"), "--full-handshakes")
-	runsVersion(t, lost, previous)
-	noError(t, lab.Helm(t.Context(), lost, append(upgrade, "--set-json", "gateway.extraArgs=[]", "--wait")...))
-	upgradeClusters(t, lost)
 }
 
 func (s *lifeStory) spread(t *testing.T) {
