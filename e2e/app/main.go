@@ -1,5 +1,5 @@
 // Command app is what runs in the pods of the kind tests: a service that says who
-// answers (`app serve`, `app nameserver`), an open-loop client that prints a line for each
+// answers (`app serve`, `app serve-hostname`, `app nameserver`), an open-loop client that prints a line for each
 // request (`app load`) or each run of a program (`app repeat`), a flood (`app flood`), a load balancer (`app balance`), a webhook that hangs (`app silent`), and the small clients of probe.go.
 package main
 
@@ -33,11 +33,13 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return errors.New("want serve, nameserver, load, flood, repeat, balance, silent, get, dial, lookup or srv")
+		return errors.New("want serve, serve-hostname, nameserver, load, flood, repeat, balance, silent, get, dial, lookup or srv")
 	}
 	switch args[0] {
 	case "serve":
 		return serve(ctx, args[1:])
+	case "serve-hostname":
+		return serveHostname(ctx, args[1:])
 	case "nameserver":
 		return nameServer(ctx)
 	case "load":
@@ -53,7 +55,7 @@ func run(ctx context.Context, args []string) error {
 	case "get", "dial", "lookup", "srv":
 		return probe(ctx, args[0], args[1:])
 	}
-	return fmt.Errorf("%q: want serve, nameserver, load, flood, repeat, balance, silent, get, dial, lookup or srv", args[0])
+	return fmt.Errorf("%q: want serve, serve-hostname, nameserver, load, flood, repeat, balance, silent, get, dial, lookup or srv", args[0])
 }
 
 // serve answers as CLUSTER/POD_NAME until ctx ends, then lets requests finish.

@@ -24,6 +24,9 @@ func tag(name string) string { return Prefix + "e2e/" + name + ":test" }
 // CurlImage is the image of an unmodified curl that BuildTestImages makes.
 func CurlImage() string { return tag("curl") }
 
+// AppImage is the image of e2e/app that BuildTestImages makes.
+func AppImage() string { return tag("app") }
+
 // testImages are what runs beside Causeway: the service and its load, an unmodified
 // curl and dig, and etcd and cert-manager's controllers as hack/build.sh builds them.
 func testImages(ctx context.Context, bin string) ([]testImage, error) {

@@ -14,32 +14,66 @@ import (
 
 	manual "github.com/causeway-mesh/causeway/e2e/internal/guide"
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
+	"github.com/causeway-mesh/causeway/e2e/kind"
 )
 
-// guideStory follows the guide in the order of its index, in one terminal and on one set of clusters.
+// guideStory follows the README, and then the guide in the order of its index. Each begins with empty clusters.
 func guideStory(t *testing.T) {
-	clone, err := filepath.Abs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	reader := &manual.Reader{Dir: t.TempDir(), Timeout: 10 * time.Minute, Env: append(os.Environ(), readersSettings()...), Start: (*exec.Cmd).Start}
-	if err := os.Symlink(filepath.Join(clone, "config"), filepath.Join(reader.Dir, "config")); err != nil {
-		t.Fatal(err)
-	}
-	chapters := []chapter{{"TheClustersHaveOnlyCertManager", func(t *testing.T) {
-		ctx := within(t, 10*time.Minute)
-		inEveryCluster(t, func(cluster string) error {
-			err := emptied(ctx, cluster)
-			_, deleted := lab.Kubectl(ctx, cluster, "delete", "namespace", "shop", "--request-timeout=0")
-			return errors.Join(err, deleted)
-		})
-	}}}
-	for _, page := range manual.Pages() {
-		if !page.Aside {
-			chapters = append(chapters, chapter{page.File, func(t *testing.T) { follow(t, reader, page) }})
+	playStory(t, chapter{"TheReadme", followReadme})
+	t.Run("ThePages", func(t *testing.T) {
+		reader := newReader(t)
+		chapters := []chapter{{"TheClustersHaveOnlyCertManager", emptyClusters}}
+		for _, page := range manual.Pages() {
+			if !page.Aside {
+				chapters = append(chapters, chapter{page.File, func(t *testing.T) { follow(t, reader, page) }})
+			}
 		}
+		playStory(t, chapters...)
+	})
+}
+
+// newReader is one terminal, in a directory that has only the repository's config.
+func newReader(t *testing.T) *manual.Reader {
+	clone, err := filepath.Abs(root)
+	noError(t, err)
+	reader := &manual.Reader{Dir: t.TempDir(), Timeout: 10 * time.Minute, Env: append(os.Environ(), readersSettings()...), Start: (*exec.Cmd).Start}
+	noError(t, os.Symlink(filepath.Join(clone, "config"), filepath.Join(reader.Dir, "config")))
+	return reader
+}
+
+func emptyClusters(t *testing.T) {
+	ctx := within(t, 10*time.Minute)
+	inEveryCluster(t, func(cluster string) error {
+		err := emptied(ctx, cluster)
+		_, deleted := lab.Kubectl(ctx, cluster, "delete", "namespace", "shop", "--request-timeout=0")
+		return errors.Join(err, deleted)
+	})
+}
+
+// followReadme runs the commands for a user's own clusters, with the lab's images and without load balancers.
+func followReadme(t *testing.T) {
+	blocks, err := manual.Read(filepath.Join(root, "README.md"))
+	noError(t, err)
+	blocks = slices.DeleteFunc(blocks, func(b manual.Block) bool { return b.Language != manual.Shell || strings.HasPrefix(b.Text, "make ") })
+	if last := blocks[len(blocks)-1]; !strings.HasSuffix(last.Output, backup+"\n") {
+		t.Fatalf("the README's commands do not end with an answer of %s:\n%s", backup, last.Text)
 	}
-	playStory(t, chapters...)
+	ours := strings.NewReplacer("registry.example.org/causeway", "causeway", "--expose LoadBalancer", "--expose NodePort",
+		"registry.k8s.io/e2e-test-images/agnhost:2.53", kind.AppImage(), "curlimages/curl:8.11.1", kind.CurlImage())
+	emptyClusters(t)
+	reader := newReader(t)
+	for _, b := range blocks {
+		b.Text = ours.Replace(b.Text)
+		_, err := reader.Run(t.Context(), b)
+		noError(t, err)
+	}
+	ctl(t, lost, "version --all")
+	story.Contains(t, ctl(t, lost, "store accept --federation prod"), "accepted store") // the members' names resolve only inside the clusters
+	ctx := within(t, 3*time.Minute)
+	inEveryCluster(t, func(cluster string) error {
+		_, err := lab.Kubectl(ctx, cluster, "delete", "namespace", "shop", "--request-timeout=0")
+		return err
+	})
 }
 
 func follow(t *testing.T, reader *manual.Reader, page manual.Page) {

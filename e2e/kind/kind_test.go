@@ -121,8 +121,8 @@ func TestOverload(t *testing.T)        { new(overloadStory).play(t) }
 func TestOnCall(t *testing.T)          { new(onCallStory).play(t) }
 func TestHotROD(t *testing.T)          { new(hotRODStory).play(t) }
 func TestRestore(t *testing.T)         { new(restoreStory).play(t) }
-func TestLife(t *testing.T)            { new(lifeStory).play(t) }
 func TestTheGuideInOrder(t *testing.T) { guideStory(t) }
+func TestLife(t *testing.T)            { new(lifeStory).play(t) }
 
 // dockerBuild holds the two ways to an image against each other: `docker build`, and
 // the archive that is made without Docker.

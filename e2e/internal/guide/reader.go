@@ -16,7 +16,7 @@ import (
 const outputTimeout = time.Minute
 
 // changes finds the commands that must not be repeated.
-var changes = regexp.MustCompile(` (apply|create|patch|set|label|annotate|delete|drain|undrain|undo|run|grow|rotate|remove|upgrade|leave) `)
+var changes = regexp.MustCompile(` (apply|create|patch|set|label|annotate|delete|drain|undrain|undo|run|init|grow|rotate|remove|upgrade|leave) `)
 
 // functions finds the definitions of shell functions, on one line or up to a closing brace on a line of its own.
 var functions = regexp.MustCompile(`(?ms)^\w+\(\) \{([^\n]*; \}|.*?^\})\n`)
