@@ -17,26 +17,11 @@ type deliberateBreak struct {
 	step string
 }
 
+// deliberateBreaks are those since the latest release. An entry looks like this:
+//
+//	{"TestCommandsAndFlags", `^causeway-gateway --old-flag( default)? is gone$`, "Remove `--old-flag`"}
 func deliberateBreaks() []deliberateBreak {
-	const tooOld, outdated = `\.(ignorePromotions|ignoreHttpRules|tooOld)(\[\])? is gone$`, "read `members[].outdated`"
-	return []deliberateBreak{
-		{"TestCommandsAndFlags", `^causeway-gateway --full-handshakes( default)? is gone$`, "Remove `--full-handshakes`"},
-		{"TestMetrics", `: causeway_tunnel_resumptions_refused_total\b`, "Delete the queries of `causeway_tunnel_resumptions_refused_total`"},
-		{"TestMetrics", `: causeway_gossip_(link_up_ratio|records_count)\b`, "Give your queries the new metric names"},
-		{"TestMetrics", `: causeway_policystore_((connected|no_space|rewound)_ratio|revision_count)\b`, "Give your queries the new metric names"},
-		{"TestChartValues", `values\.image\.repository\b`, "Set `image.repository`"},
-		{"TestChartValues", `values\.issuerRef\.kind was`, "write `issuerRef.kind: ClusterIssuer`"},
-		{"TestChartValues", `values\.admin\.loopbackOnly was`, "set `admin.loopbackOnly=false`"},
-		{"TestCRDs", `\.spec\.issuerRef\.kind\b`, "write `issuerRef.kind: ClusterIssuer`"},
-		{"TestCRDs", `\.spec\.active\.promotion: default was <nil>, is 1$`, "Add `promotion: 1`"},
-		{"TestCRDs", `\.onPartition: default was`, "Check what your services will inherit"},
-		{"TestCommandJSON", `\.drops(\[\])? is gone$`, "Stop reading `drops`"},
-		{"TestAdminRoutes/operator", `\.drops(\[\])? is gone$`, "Stop reading `drops`"},
-		{"TestCommandJSON", tooOld, outdated},
-		{"TestCommandJSON", `\.members\[\]\.follows is gone$`, outdated},
-		{"TestAdminRoutes/operator", tooOld, outdated},
-		{"TestAdminRoutes/gateway", `settings\.\w+\.(FullHandshakes|Continue) is gone$`, "Stop reading `FullHandshakes` and `Continue`"},
-	}
+	return []deliberateBreak{}
 }
 
 // reportUnlisted fails the test for each break that is not deliberate, and for each deliberate one that it has not found.
