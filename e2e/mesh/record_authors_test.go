@@ -99,7 +99,7 @@ func (s *trustScene) loseAuthor(t *testing.T) {
 	noError(t, absentee.Isolate(true))
 	s.in(recordedMember).Run(t, "policy delete "+loadNamespace+"/revoked --yes")
 	s.in(recordedMember).Run(t, "authors remove "+recordedAbsentee)
-	s.kubectl(t, recordedFounder, "patch", "routingpolicy", "orders", "-n", "shop", "--type=merge", "-p", "spec: {active: {cluster: "+recordedMember+"}}")
+	s.kubectl(t, recordedFounder, "patch", "routingpolicy", "orders", "-n", "shop", "--type=merge", "-p", "spec: {active: {cluster: "+recordedMember+", promotion: 2}}")
 	s.awaitPhase(t, "shop", "orders", "Closing")
 	s.awaitSaved(t, recordedMember, `"state":"Claimed"`)
 }

@@ -57,6 +57,7 @@ func (s *trustScene) bindBilling(t *testing.T) {
 		s.awaitOutput(t, recordedMember, "fenced", "get", "service", name, "-n", "billing", "-o", "jsonpath={.spec.selector}")
 	}
 	s.kubectl(t, recordedFounder, "delete", "routingpolicy", "guarded", "-n", "billing")
+	unfence(t, s.in(recordedFounder), "billing", "guarded")
 	for name, want := range map[string]string{"ruled": "<access,residency,route;>", "fenced": "<fence;true>", "guarded": "<;>"} {
 		s.awaitOutput(t, recordedMember, want, "get", "serviceimport", name, "-n", "billing", "-o",
 			`jsonpath=<{.metadata.annotations.federation\.causeway\.dev/needs-gateways};{.metadata.labels.federation\.causeway\.dev/fenced}>`)

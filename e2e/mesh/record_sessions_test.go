@@ -11,6 +11,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -24,18 +25,22 @@ const recordedReads = `reads: [{service: shop.v1.Catalog}, {service: shop.v1.Car
 
 // recordedSession is a user's key, and the pod that the release has given it.
 type recordedSession struct {
-	// Cookie and PortCookie are the Set-Cookie lines of the plain cookie and of the port's. Header is the value of the session's header.
-	Cookie, PortCookie, Header string `json:",omitempty"`
+	// Service is the name of the service in the namespace shop.
+	Service string
+	// Cookie, PortCookie and LaxCookie are the Set-Cookie lines of the plain cookie, of the port's, and of its copy for requests
+	// from other sites. Header is the value of the session's header.
+	Cookie, PortCookie, LaxCookie, Header string `json:",omitempty"`
 	// Instance is the instance ID of Cluster, and Pod the address of the pod.
 	Cluster, Instance, Pod string
 }
 
-// keepSessions leaves declared reads and both kinds of session, and saves in a directory where some users have been served.
+// keepSessions leaves declared reads and each kind of session, and saves in a directory where some users have been served.
 func (s *scene) keepSessions(t *testing.T, dir string) {
 	const evenly = "regionWeights: [{region: us-east, weight: 1}, {region: us-west, weight: 1}], "
 	byCookie := s.exportWebIn(t, "shop", 22, evenly+"http: {session: {cookie: route}, "+recordedReads+"}, ")
 	byHeader := s.exportWebIn(t, "shop", 23, evenly+"http: {session: {header: X-User}}, ")
-	text, err := json.MarshalIndent(append(byCookie.sessions(t, ""), byHeader.sessions(t, "X-User")...), "", " ")
+	strict := s.exportWebIn(t, "shop", 28, evenly+"http: {session: {cookie: route, sameSite: Strict}}, ")
+	text, err := json.MarshalIndent(slices.Concat(byCookie.sessions(t, ""), byHeader.sessions(t, "X-User"), strict.sessions(t, "")), "", " ")
 	noError(t, err)
 	noError(t, os.WriteFile(filepath.Join(dir, "sessions.json"), append(text, '\n'), 0o600))
 }
@@ -46,9 +51,9 @@ func (w *webService) sessions(t *testing.T, header string) (all []recordedSessio
 	for cluster, pod := range map[string]*webPod{"us-east": &w.east, "us-west": &w.west} {
 		pod.set(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Cluster", cluster) })
 		instance := w.kubectl(t, cluster, "get", "namespace", "kube-system", "-o", "jsonpath={.metadata.uid}")
-		homes[cluster] = recordedSession{Cluster: cluster, Instance: instance, Pod: netip.AddrPortFrom(pod.address, 8080).String()}
+		homes[cluster] = recordedSession{Service: w.name, Cluster: cluster, Instance: instance, Pod: netip.AddrPortFrom(pod.address, 8080).String()}
 	}
-	story.AwaitText(t, "50.0%", func() string { out, _ := w.ctl(t, recorded, "explain", "shop/"+w.name); return out })
+	story.AwaitText(t, "50.0%", func() string { out, _ := w.ctl(t, recorded, "explain", "--verbose", w.id); return out })
 	dialer, served, users := w.caller(t, recorded), map[string]int{}, 0
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) { return dialer.Dial(ctx) }}
 	eventually(t, time.Minute, func() string {
@@ -66,9 +71,12 @@ func (w *webService) sessions(t *testing.T, header string) (all []recordedSessio
 		one := homes[response.Header.Get("Cluster")]
 		one.Header = request.Header.Get(header)
 		for _, line := range response.Header.Values("Set-Cookie") {
-			if strings.HasPrefix(line, "route=") {
+			switch name, _, _ := strings.Cut(line, "="); {
+			case name == "route":
 				one.Cookie = line
-			} else {
+			case strings.HasSuffix(name, "-lax"):
+				one.LaxCookie = line
+			default:
 				one.PortCookie = line
 			}
 		}

@@ -29,7 +29,7 @@ func checkedData() []stored {
 		more := []string{
 			".Drills[*.Checks[0].Contains=us-west", ".Drills[*.Checks[0].GRPCService=shop.Quotes", ".Drills[*.ChecksOnly=true", ".Drills[*.LocalCallers=true",
 			".DrillRuns[*.Proofs[0].Passed=true", ".DrillRuns[*.Proofs[0].Passed=false", ".DrillRuns[*.Checks[0].Finding=?",
-			".Exports[shop/quotes]*.DrillPaths[0]=/order", ".Members[us-east].DrillChecks=true", ".Drains[*.Name=present",
+			".Exports[shop/quotes]*.DrillPaths[0]=/order", ".Drains[*.Name=present",
 			".Policies[*.Degraded=MoveOnFailure", ".Policies[*.Responses=true",
 		}
 		if s.name == "table" {

@@ -67,9 +67,12 @@ func recordings(data string) []recording {
 	case "ac1588c": // it has no near, attribute of a cookie, ordered finding or tenant label
 		all[0].kinds = sessionData()
 		all = append(all, declared)
-	default:
+	case "a6c3fe8": // it has no shared access rule, kept label, standby, reset, check of a database or Strict cookie
 		all[0].kinds = nearData()
 		all = append(all, declared)
+	default:
+		all[0].kinds, all[4].kinds = strictData(), promotedRoutedData()
+		all = append(all, declared, recording{filepath.Join(data, "shared"), sharedData()})
 	}
 	return all
 }
@@ -117,8 +120,8 @@ func (s stored) expected(t *testing.T, dir string) facts {
 	return f
 }
 
-// droppedFields matches the facts whose Go fields are gone. A member's capability flags are read as its Level, which
-// TestOldRegistrationsDecodeAsOutdated checks. Follows was one more, in the status of rotations.
+// droppedFields matches the facts whose Go fields are gone. A member's capability flags told live peers what it could do, and it registers
+// again with a Level when it is upgraded. Follows was one more such flag, in the status of rotations.
 var droppedFields = regexp.MustCompile(`\.Members\[[^\]]+\]\.(Reads(Admissions|ExportRules|Removals|Charter|Promotions|Moves|Sessions|CookieAttributes|Near)|Fences|PodFaults|DrillChecks|Follows)$`)
 
 // TestStoredData wants every field that a release read from its own data to be read the same today.
@@ -159,10 +162,10 @@ func TestUnreadDataIsCaught(t *testing.T) {
 	}
 }
 
-// The flags tell 0.9.0 from every release before it.
+// Releases before 0.10.0 state no level, and their capability flags count for nothing.
 func TestOldRegistrationsDecodeAsOutdated(t *testing.T) {
 	t.Parallel()
-	for data, level := range map[string]string{"1016494": "0", "ac1588c": "0", "a6c3fe8": "9"} {
+	for data, level := range map[string]string{"1016494": "0", "a6c3fe8": "0", "9a3a501": "10"} {
 		t.Run(data, func(t *testing.T) {
 			if got := openKnown(t, unpacked(t, filepath.Join("testdata", data)))[".Members[eu-west].Level"]; got != level {
 				t.Errorf("a member has the level %q, want %s", got, level)

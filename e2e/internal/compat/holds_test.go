@@ -23,7 +23,7 @@ func heldData() []stored {
 			more = []string{
 				".Policies[*.Callers[0].From.Regions[0]=eu-west", ".Policies[*.Callers[0].Unlisted=Never", ".Policies[*.Callers[1].ClusterWeights[0].Weight=",
 				".Policies[*.Callers[2].Clusters[0]=us-east", ".Policies[*.Callers[3].Weights[0].Weight=", ".Policies[*.HoldAfter=5s", ".Policies[*.Release=2",
-				".Policies[*.ConnectionDrain=1m30s", ".Policies[*.ConnectionDrain=Never", ".Members[us-east].ReadsMoves=true",
+				".Policies[*.ConnectionDrain=1m30s", ".Policies[*.ConnectionDrain=Never",
 				".Drains[*.Except=shop/checkout", ".Drains[*.Ramp=2s", ".Drains[*.ReturnRamp=3s", ".Drains[*.CloseAfter=4m0s", ".Drills[*.Except=shop/quotes",
 				".DrillRuns[*.Findings[*.Failure=?", ".DrillRuns[*.Findings[*.Pods=?", ".DrillRuns[*.Findings[*.UnderFault=true", ".DrillRuns[*.Findings[*.Writes=true",
 			}

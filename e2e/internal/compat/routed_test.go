@@ -19,7 +19,7 @@ func routedData() []stored {
 		".Policies[*.ID.Name=Fence.us-west", ".Policies[*.Active.Promotion=7", ".Policies[*.Degraded=Report",
 		".Exports[shop/checkout]*.BoundBypasses[0]=checkout", ".Exports[*.UnboundBypass=true",
 		".Drains[*.Zone=us-east-1b", ".Drains[*.Zone=us-west-1b", ".Drains[*.Cluster=us-west", ".Drills[*=us-west-1b", ".Drills[*=Error",
-		".Members[us-east].Transit=true", ".Members[us-east].ReadsPromotions=true", ".Members[us-east].PodFaults=true",
+		".Members[us-east].Transit=true",
 		".Members[us-east].Gateways[1].SecondIP=2001:db8:", ".Members[us-east].Gateways[1].Zone=us-east-1b",
 	}
 	const rule = ".Routes[shop/catalog/80].HTTPRules[*"

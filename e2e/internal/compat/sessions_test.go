@@ -14,7 +14,7 @@ func sessionData() []stored {
 		case "store", "backup", "known":
 			more = []string{
 				".Policies[*.HTTP.Session.Cookie=route", ".Policies[*.HTTP.Session.Header=X-User", ".Policies[*.HTTP.Reads*/search",
-				".Members[us-east].ReadsSessions=true", ".DrillRuns[*.Findings[*.Check=?", ".Rollouts[*.Warning=?",
+				".DrillRuns[*.Findings[*.Check=?", ".Rollouts[*.Warning=?",
 			}
 		case "table":
 			more = []string{".InstanceID=?", ".Routes[shop/web-22/80].HTTP.Session.Cookie=route", ".Routes[shop/web-22/80].HTTP.Reads*shop.v1.Cart", ".Routes[shop/web-23/80].HTTP.Session.Header=X-User"}

@@ -1,6 +1,7 @@
 package picker
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/netip"
 	"os"
@@ -17,8 +18,10 @@ import (
 
 // releasedSession is what e2e/mesh/record_sessions_test.go has recorded of one user.
 type releasedSession struct {
-	Cookie, PortCookie, Header, Instance, Pod string
-	Cluster                                   federation.ClusterName
+	// Service is empty in the recordings that have cookies only of web-22.
+	Service                                              string
+	Cookie, PortCookie, LaxCookie, Header, Instance, Pod string
+	Cluster                                              federation.ClusterName
 }
 
 // Browsers keep cookies through an upgrade, and callers their headers.
@@ -27,6 +30,7 @@ func TestASessionOfAReleaseKeepsItsClusterAndItsPod(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no release has recorded sessions: %v", err)
 	}
+	strict := 0
 	for _, file := range files {
 		var sessions []releasedSession
 		text, err := os.ReadFile(file)
@@ -39,18 +43,29 @@ func TestASessionOfAReleaseKeepsItsClusterAndItsPod(t *testing.T) {
 				s.check(t, s.PortCookie)
 				s.check(t, s.Cookie, s.PortCookie)
 			}
+			if s.LaxCookie != "" {
+				strict++
+				s.check(t, s.LaxCookie) // a link from another site brings only this one
+				s.check(t, s.Cookie, s.PortCookie, s.LaxCookie)
+			}
 		}
+	}
+	if strict == 0 {
+		t.Error("no release has recorded the third cookie of a session with sameSite Strict")
 	}
 }
 
 // check sends the cookies of some Set-Cookie lines.
 func (s releasedSession) check(t *testing.T, lines ...string) {
 	route := &table.Route{
-		Port:  federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: "web-22"}, Port: 80},
+		Port:  federation.ServicePort{Service: federation.ServiceName{Namespace: "shop", Name: cmp.Or(s.Service, "web-22")}, Port: 80},
 		Tiers: []table.Tier{{Targets: []table.Target{{Cluster: "us-east", Share: 500}}}, {Targets: []table.Target{{Cluster: "us-west", Share: 500}}}},
 	}
 	if route.AppProtocol, route.HTTP.Session.Cookie = "http", "route"; s.Header != "" {
 		route.HTTP.Session = federation.HTTPSession{Header: "X-User"}
+	}
+	if s.LaxCookie != "" {
+		route.HTTP.Session.SameSite = "Strict"
 	}
 	for i, line := range lines {
 		lines[i], _, _ = strings.Cut(line, ";")
