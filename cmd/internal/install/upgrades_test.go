@@ -52,6 +52,13 @@ func TestEveryToolInstallsUpgradesRollsBackAndUninstalls(t *testing.T) {
 			c.must(c.run(latestRelease.causewayctl, "dns", "install"))
 			owned := c.ownedObjects()
 			c.wantImages(latestRelease.tag)
+			if _, isHelm := row.by.(helmCommand); isHelm { // the first rollback must pass the revision that this leaves
+				c.wantError(row.by.upgrade(c, "store.size=8Gi"), "pre-upgrade hooks failed")
+				if out, _ := jobs.output("causeway-check-upgrade"); !strings.Contains(out, "keep store.size=4Gi") {
+					t.Errorf("the hook that has refused says: %s", out)
+				}
+				c.wantImages(latestRelease.tag)
+			}
 			for _, trip := range row.trips {
 				t.Logf("%s upgrades, and %s rolls back", trip.up, trip.back)
 				c.must(trip.up.upgrade(c, trip.settings...))
@@ -60,13 +67,6 @@ func TestEveryToolInstallsUpgradesRollsBackAndUninstalls(t *testing.T) {
 				c.must(trip.back.rollBack(c))
 				c.wantImages(latestRelease.tag)
 				c.wantNewCRDs()
-			}
-			if _, isHelm := row.by.(helmCommand); isHelm {
-				c.wantError(row.by.upgrade(c, "store.size=8Gi"), "pre-upgrade hooks failed")
-				if out, _ := jobs.output("causeway-check-upgrade"); !strings.Contains(out, "keep store.size=4Gi") {
-					t.Errorf("the hook that has refused says: %s", out)
-				}
-				c.wantImages(latestRelease.tag)
 			}
 			c.must(row.by.upgrade(c))
 			c.must(row.by.uninstall(c))

@@ -13,6 +13,6 @@
 //  3. Change never changes the version of the chart.
 //  4. A release that Flux owns is never written. Apply and Change succeed if it is as wanted already.
 //     A caller that changes other things first asks CheckChange or CheckRemoval before it does.
-//  5. Repeating a change or recording the reference adds no revision, and a change replaces the failed revisions
-//     before it, so `helm rollback` undoes the last change.
+//  5. Repeating a change or recording the reference adds no revision, and a change replaces the attempts that a
+//     hook has refused, so `helm rollback` undoes the last change.
 package release

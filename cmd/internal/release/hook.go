@@ -16,3 +16,11 @@ func stoppedByHook(r *helm.Release) bool {
 		return slices.Contains(h.Events, helm.HookPreDelete) && (phase == helm.HookPhaseRunning || phase == helm.HookPhaseFailed)
 	})
 }
+
+// refusedByHook reports whether a `helm upgrade` has ended in a pre-upgrade hook, and so has applied nothing. A revision
+// that has failed later may be the one that runs.
+func refusedByHook(r *helm.Release) bool {
+	return r.Info.Status == common.StatusFailed && slices.ContainsFunc(r.Hooks, func(h *helm.Hook) bool {
+		return slices.Contains(h.Events, helm.HookPreUpgrade) && h.LastRun.Phase == helm.HookPhaseFailed
+	})
+}

@@ -5,20 +5,19 @@ import (
 	"reflect"
 
 	"helm.sh/helm/v4/pkg/action"
-	"helm.sh/helm/v4/pkg/release/common"
 	helm "helm.sh/helm/v4/pkg/release/v1"
 )
 
-// squash merges the newest Helm revisions into one if they belong to the same change, or have failed. Otherwise `helm rollback`,
-// which goes back one revision, would keep the new images. An interruption is safe: the newest revision is complete and deployed
-// after each step, and the next call finishes the merge.
+// squash merges the newest Helm revisions into one if they belong to the same change, or a hook has refused them. Otherwise
+// `helm rollback`, which goes back one revision, would keep the new images. An interruption is safe: the newest revision is
+// complete and deployed after each step, and the next call finishes the merge.
 func squash(cfg *action.Configuration) error {
 	all, err := history(cfg, Name)
 	if err != nil {
 		return err
 	}
 	newest := *all[0]
-	for i := 1; i < len(all) && (all[i].Info.Status == common.StatusFailed || sameChange(&newest, all[i])); i++ {
+	for i := 1; i < len(all) && (refusedByHook(all[i]) || sameChange(&newest, all[i])); i++ {
 		newest.Version = all[i].Version
 		if err := cfg.Releases.Update(&newest); err != nil {
 			return fmt.Errorf("updating revision %d: %w", newest.Version, err)
