@@ -58,7 +58,7 @@ func followReadme(t *testing.T) {
 	if last := blocks[len(blocks)-1]; !strings.HasSuffix(last.Output, backup+"\n") {
 		t.Fatalf("the README's commands do not end with an answer of %s:\n%s", backup, last.Text)
 	}
-	ours := strings.NewReplacer("registry.example.org/causeway", "causeway", "--expose LoadBalancer", "--expose NodePort",
+	ours := strings.NewReplacer("registry.example.org/causeway", "causeway", "EXPOSE=LoadBalancer", "EXPOSE=NodePort",
 		"registry.k8s.io/e2e-test-images/agnhost:2.53", kind.AppImage(), "curlimages/curl:8.11.1", kind.CurlImage())
 	emptyClusters(t)
 	reader := newReader(t)
