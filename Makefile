@@ -338,7 +338,6 @@ conformance-routes: kind-prerequisites build routes-suite ## Gateway API's mesh 
 	  $(E2E_EXEC) "$(BIN)/routeconformance/clusters.test" -test.v -test.timeout 1h
 
 # Each story needs empty clusters.
-# Takeover begins with 0.5.0, the last release whose founders have no reference.
 .PHONY: e2e-gitops
 e2e-gitops: kind-prerequisites ## play config/samples/fleet on kind with Flux's applier and Helm 4; needs Docker and micromamba; RUN= selects GitOps or Takeover
 	@hack/build.sh --gitops && hack/gitops-tools.sh

@@ -162,7 +162,7 @@ func firewallOnOneNode(t *testing.T, cluster string) {
 	dropping(t, cluster, "OUTPUT -p tcp --dport 8080 -d "+leader, func() { ctlIn(cluster).Run(t, "status", "Policy store: ") })
 }
 
-// checkNamesMissingRules leaves the founder with the DNS rule of release 0.8.0.
+// checkNamesMissingRules leaves the founder with a DNS rule that lacks force_tcp.
 func checkNamesMissingRules(t *testing.T) {
 	corefile := kubectl(t, lost, "--namespace", "kube-system", "get", "configmap", "coredns", "--output", "jsonpath={.data.Corefile}")
 	kubectl(t, lost, "--namespace", "kube-system", "patch", "configmap", "coredns", "--patch",

@@ -105,7 +105,7 @@ func restoredValues(ctx context.Context, c *Cluster, b *backup.Backup, given rel
 	}
 	values := release.Values{}.With(b.Values)
 	if values.Text("issuerRef.name") != "" && values.Text("issuerRef.kind") == "" {
-		values.Set("issuerRef.kind", certmanager.ClusterIssuerKind) // only backups up to 0.9.0 lack it, and that was the default
+		values.Set("issuerRef.kind", certmanager.ClusterIssuerKind) // in a stored backup that lacks it, this was the default
 	}
 	values.Set("cluster.zone", nodes.zone())
 	values.Set("store.members", list()) // learners of the lost store

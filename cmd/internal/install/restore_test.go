@@ -69,7 +69,7 @@ func TestARestoreThatCannotWorkIsRefused(t *testing.T) {
 		"only the root CA that is in the backup": func(_ *backup.Backup, o *install.InitOptions) { o.Issuer = "own" },
 		"leave out --store-endpoints":            func(_ *backup.Backup, o *install.InitOptions) { o.StoreEndpoints = []string{"https://127.0.0.1:1"} },
 		"image.repository is missing":            func(_ *backup.Backup, o *install.InitOptions) { o.ImageRepository = "" },
-		"there is no ClusterIssuer own": func(b *backup.Backup, _ *install.InitOptions) { // a backup of 0.9.0 may lack the kind
+		"there is no ClusterIssuer own": func(b *backup.Backup, _ *install.InitOptions) { // a stored backup may lack the kind
 			b.Values.Set("issuer.create", false)
 			b.Values.Set("issuerRef.name", "own")
 		},
