@@ -46,8 +46,9 @@ waiting_first = $(filter $(WAITING),$1) $(filter-out $(WAITING),$1)
 # These spend minutes waiting for the API server, and Helm is too slow under the race detector.
 INSTALLER := $(PKG)/cmd/internal/install $(PKG)/cmd/internal/storegrow
 # The race detector has nothing of theirs to find in these tests, and needs minutes for their operators, key derivation and worlds.
-SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind) $(PKG)/federation/dataplane/degraded/regret
-SIM_TARGETS := ^Test(Worlds|BrokenMergesAreCaught)$$
+SEQUENTIAL := $(addprefix $(PKG)/cmd/internal/,backup policyadopt promote servicebind) $(addprefix $(PKG)/federation/,dataplane/degraded/regret explain/diagnosis)
+# CI runs `make sim` too, so SHORT=1 leaves all its tests to it.
+SIM_TARGETS := ^Test(Worlds|BrokenMergesAreCaught$(if $(SHORT),|Promotions|OldManifests|Holds))$$
 # SHORT=1 runs these without the race detector. Most of them start whole gateways, engines or servers, which it starves on slow cores.
 UNRACED_IF_SHORT := $(addprefix $(PKG)/,apis/% cmd/internal/% cmd/causewayctl controllers/% e2e/% gateway) \
   $(addprefix $(PKG)/federation/,engine policystore policystore/admin sim)
