@@ -35,6 +35,11 @@ func TestEverySuiteHasATierAndTargetsOfTheMakefile(t *testing.T) {
 		done`)
 }
 
+func TestNoTierExceedsItsBudget(t *testing.T) {
+	newShell(t).succeeds(`awk '/^[a-z]/ { minutes[$2] += $3 } $1 == "=" { budget[$2] = $3 }
+		END { for (tier in minutes) if (minutes[tier] > budget[tier]) { print tier " has " minutes[tier] " minutes, and a budget of " budget[tier] + 0; over = 1 }; exit over }' $REPO/hack/suites`)
+}
+
 // withTests makes a module with the test scripts, and a package for each source.
 func withTests(t *testing.T, sources map[string]string) *shell {
 	t.Helper()
