@@ -267,6 +267,10 @@ suites: ## print the command that runs the suites which the change since BASE= n
 test-all: ## every suite of hack/suites, which says what each needs and costs; takes hours; SUITES= selects, and RESUME=1 leaves out those that have passed
 	@hack/test-all.sh $(SUITES)
 
+.PHONY: long
+long: ## one PART= of the suites that CI leaves out, of at most 90 minutes; RESUME=1 leaves out those that have passed
+	@suites=$$(hack/suites.sh part "$${PART:-}") && hack/test-all.sh $$suites
+
 .PHONY: scripts-test
 scripts-test: preflight prerequisites ## the build scripts and .ci/run against denied namespaces, broken downloads, a full disk and Ctrl-C; needs apt
 	cd hack/scripttest && go test -count=1 -timeout 5m .

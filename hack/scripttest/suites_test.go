@@ -40,6 +40,21 @@ func TestNoTierExceedsItsBudget(t *testing.T) {
 		END { for (tier in minutes) if (minutes[tier] > budget[tier]) { print tier " has " minutes[tier] " minutes, and a budget of " budget[tier] + 0; over = 1 }; exit over }' $REPO/hack/suites`)
 }
 
+func TestEveryLongSuiteIsInOnePartThatKeepsToItsMinutes(t *testing.T) {
+	s := newShell(t)
+	s.write("hack/suites", "a long 50 - a\nb ci 5 - b\nc long 50 - c\n    TestC\nd long 40 - d\ne long 41 - e\n= part 90\n")
+	s.succeeds("cp $REPO/hack/suites.sh hack")
+	for part, want := range map[string]string{"1": "a d", "2": "c", "3": "e"} {
+		if got := strings.Join(strings.Fields(s.succeeds("hack/suites.sh part "+part)), " "); got != want {
+			t.Errorf("part %s has %q, want %q", part, got, want)
+		}
+	}
+	for _, part := range []string{"", "0", "4", "all"} {
+		s.fails("hack/suites.sh part "+part, "the parts 1 to 3")
+	}
+	s.succeeds(`awk '$2 == "part" { most = $3 } /^[a-z]/ && $2 == "long" && $3 > longest { longest = $3 } END { exit longest > most }' $REPO/hack/suites`)
+}
+
 // withTests makes a module with the test scripts, and a package for each source.
 func withTests(t *testing.T, sources map[string]string) *shell {
 	t.Helper()
