@@ -19,7 +19,9 @@ import (
 
 // guideStory follows the README, and then the guide in the order of its index. Each begins with empty clusters.
 func guideStory(t *testing.T) {
-	playStory(t, chapter{"TheReadme", followReadme})
+	if !t.Run("TheReadme", func(t *testing.T) { playStory(t, chapter{"ItsCommandsEndWithAFailover", followReadme}) }) {
+		return
+	}
 	t.Run("ThePages", func(t *testing.T) {
 		reader := newReader(t)
 		chapters := []chapter{{"TheClustersHaveOnlyCertManager", emptyClusters}}
