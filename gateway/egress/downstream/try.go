@@ -136,6 +136,9 @@ func (t *try) Tell(o degraded.Outcome) {
 	}
 }
 
+// Excuse implements httpproxy.Judge.
+func (t *try) Excuse(d time.Duration) { t.account.Excuse(d) }
+
 // Revoke implements inflight.Revocable.
 func (t *try) Revoke(cause error) {
 	if why, forbidden := errors.AsType[*table.Forbidden](cause); forbidden && t.Stream != nil && why.Port == t.grant.Port {

@@ -116,6 +116,15 @@ func (p *Pick) excuseLag() {
 	}
 }
 
+// Excuse says that so much of the call's time was not spent waiting for the pod. Any goroutine may call it, also after Done.
+func (p *Pick) Excuse(d time.Duration) {
+	if p.call.Sampled() {
+		p.service.mu.Lock()
+		defer p.service.mu.Unlock()
+		p.call.Excuse(d)
+	}
+}
+
 // Report tells what the caller has got. Any goroutine may call it, also after Done.
 func (p *Pick) Report(o degraded.Outcome) {
 	if p.call.Sampled() {

@@ -27,7 +27,11 @@ const (
 )
 
 // Judge learns what a try has brought its client, as soon as that is known and again if it changes.
-type Judge interface{ Tell(degraded.Outcome) }
+type Judge interface {
+	Tell(degraded.Outcome)
+	// Excuse says that so much of the try's time was not spent waiting for the pod.
+	Excuse(time.Duration)
+}
 
 func (t *Try) tell(o Outcome) {
 	told := [...]degraded.Outcome{Unknown: degraded.Declined, Served: degraded.Served, Failed: degraded.Failed, Abandoned: degraded.Abandoned}[o]
@@ -49,12 +53,18 @@ func (t *Try) tell(o Outcome) {
 	}
 }
 
-// tellHead tells of a response as it begins. One of a known length is an answer only when it is whole, and a gRPC
-// call's status may still undo it.
+// tellHead tells of a response as it begins. One of a known length is an answer only when it is whole or its body
+// flows, and a gRPC call's status may still undo it.
 func (t *Try) tellHead(p Part) {
-	if t.sized = !p.End && !t.seen.grpc && p.Head.Get("content-length") != ""; t.sized {
+	if t.sized = !p.End && !t.seen.grpc && p.Head.Get("content-length") != ""; !t.sized {
+		t.tellAnswer()
 		return
 	}
+	t.download.begin()
+	t.tellProgress(p)
+}
+
+func (t *Try) tellAnswer() {
 	if o := t.outcome(); o != Unknown {
 		t.tell(o)
 	} else {
@@ -112,7 +122,7 @@ func (t *Try) outcome() Outcome {
 		return t.grpcOutcome()
 	case t.seen.class().Outcome == degraded.Failed:
 		return Failed
-	case t.sized && t.seen.err != nil && t.clientGone():
+	case t.sized && t.seen.err != nil && t.clientGone() && t.download.stalled():
 		return Abandoned
 	case t.sized && t.seen.err != nil && t.ctx.Err() == nil:
 		return Failed

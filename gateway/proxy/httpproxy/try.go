@@ -65,10 +65,13 @@ type Try struct {
 	uploader sync.WaitGroup
 	seen     observed // the handler's
 	sized    bool     // the handler's: the response's body has a known length, and has not come with the head
+	download download // the handler's: the progress of a sized body
 	// left says that the client has closed its sending side after waiting for the response. It has most likely given up.
 	left atomic.Bool
 	// streamed says that the request was not at hand when the try began.
 	streamed bool
+	// excused is the uploader's: how much of the upload's time the judges have been told of.
+	excused time.Duration
 
 	// Guarded by the request's lock.
 	timer     *time.Timer
@@ -103,6 +106,9 @@ func (t *Try) pace(body *bulk.Transfer, p Part) {
 
 // write sends a part. The upload's time is noted before the last one goes, because the response may come before Write returns.
 func (t *Try) write(p Part) error {
+	if t.streamed {
+		t.excuseUpload()
+	}
 	if p.End && t.streamed {
 		t.r.mu.Lock()
 		t.uploading = time.Since(t.began)
@@ -199,7 +205,9 @@ func (t *Try) Response() (Part, error) {
 
 func (t *Try) observe(p Part, err error) (Part, error) {
 	if err == nil {
-		t.seen.part(p)
+		if t.seen.part(p); t.sized {
+			t.tellProgress(p)
+		}
 		return p, nil
 	}
 	if deadline, bounded := t.ctx.Deadline(); bounded && !time.Now().Before(deadline) {
@@ -222,7 +230,7 @@ func (t *Try) Relay(p Part) (err error) {
 		}
 		if err == nil {
 			t.pace(&body, p)
-			p, err = t.observe(t.x.Read())
+			p, err = t.readBody()
 		}
 	}
 	t.r.failure = err
