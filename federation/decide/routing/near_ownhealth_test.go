@@ -81,3 +81,43 @@ func TestNearnessLiftsNoWeightOfZero(t *testing.T) {
 		})
 	}
 }
+
+// middle prefers us-east, us-west and eu-west in that order, and back runs in all three. Its pods in us-west fail the check.
+func TestNearnessPutsNoFailingClusterBeforeOneThatWorks(t *testing.T) {
+	for name, rules := range map[string]federation.Rules{"Report": {Degraded: federation.DegradedReport}, "Manual": {Mode: federation.ModeManual}} {
+		for _, failing := range []uint16{1000, 800} {
+			a := newChain(func(r map[string]*federation.Rules) {
+				r["middle"].Degraded, r["middle"].Mode, r["middle"].Regions = rules.Degraded, rules.Mode, []federation.Region{"us-east", "us-west", "eu-west"}
+			})
+			for _, service := range []string{"front", "middle", "back"} {
+				a.export(service, "eu-west")
+			}
+			a.pods("middle", "us-west", 2, failing)
+			a.pass(time.Minute)
+			wantAllAt := func(when string, want federation.ClusterName) {
+				t.Helper()
+				for _, service := range []string{"middle", "front"} {
+					d := a.router.Decisions()[appPort(service)]
+					if winner, _ := d.Winner(); winner.Cluster != want || winner.Share != 1000 {
+						t.Errorf("%s, with %d failing, %s: %s has %d at %s, want all at %s; %s", name, failing, when, service, winner.Share, winner.Cluster, want, d.Follows())
+					}
+				}
+			}
+			a.pods("back", "us-east", 0, 0)
+			a.pass(time.Minute)
+			wantAllAt("after the loss of back", "eu-west")
+			a.pods("middle", "us-west", 2, 0)
+			a.pass(2 * time.Minute)
+			wantAllAt("after the check passes again", "us-west")
+		}
+	}
+}
+
+func TestAFailingFirstChoiceThatIsNearKeepsItsCalls(t *testing.T) {
+	a := newChain(func(r map[string]*federation.Rules) { r["middle"].Degraded = federation.DegradedReport })
+	a.export("middle", "eu-west")
+	a.export("back", "eu-west")
+	a.pods("middle", "us-east", 2, 1000)
+	a.pods("back", "us-west", 0, 0)
+	a.pass(time.Minute, func() { a.wantHome(t, "while the check is only reported", 1000, 1000, 1000) })
+}

@@ -46,8 +46,7 @@ type placedExporter struct {
 	// barred says that a residency or a fence forbids it.
 	barred bool
 	fitness
-	// failing says that all its pods fail the health check, whether or not its rank shows that.
-	failing bool
+	health callHealth
 	// why names its worst drawback.
 	why Reason
 	// ramp is how long calls take to leave it, and returnRamp how long to come back.
@@ -184,7 +183,7 @@ func podsOf(exports []federation.Export, in *Inputs) []federation.HealthRecord {
 func (w *weighing) placedExporter(c *Candidate, x *exporter) placedExporter {
 	o := placedExporter{
 		cluster: c.Cluster, area: areaOf(c.Cluster, x.site), audience: x.export.Audience, ramp: w.rules.Spill.Ramp,
-		barred: c.Trace[CheckMember] == Out || c.Trace[CheckResidency] == Out, failing: c.Failing.PerMille == whole,
+		barred: c.Trace[CheckMember] == Out || c.Trace[CheckResidency] == Out, health: w.healthOf(c),
 		rank: c.Demotion, thin: w.rules.Mode == federation.ModeAutomatic && below(c, w.rules.Spill.Floor),
 	}
 	if c.Trace[CheckHealth] == Out {
@@ -283,7 +282,7 @@ type choices struct {
 // choice is an exporter with its position in the callers' order. Among equal choices a caller takes one of its own region.
 type choice struct {
 	*placedExporter
-	// place.apart is the closeness of the exporter's locality. One that fails is no closer than the closest that works, as in weighing.follow.
+	// place.apart is the closeness of the exporter's locality. One that fails may count as less close; see levelFailing.
 	place
 }
 
@@ -317,7 +316,7 @@ func (f *placement) sortChoices() {
 				c.all = append(c.all, choice{o, p})
 			}
 		}
-		levelFailing(c.all)
+		levelFailing(c.all, &rules)
 		slices.SortFunc(c.all, func(a, b choice) int {
 			return cmp.Or(a.compare(b), cmp.Compare(f.back(a.placedExporter), f.back(b.placedExporter)), cmp.Compare(a.cluster, b.cluster))
 		})
@@ -325,24 +324,6 @@ func (f *placement) sortChoices() {
 			c.byArea[one.area] = append(c.byArea[one.area], one)
 		}
 		f.choices[entry] = c
-	}
-}
-
-// levelFailing takes from failing choices the lead that their nearness gives them over working ones of their rank.
-func levelFailing(all []choice) {
-	if !slices.ContainsFunc(all, func(c choice) bool { return c.failing }) {
-		return
-	}
-	closest := map[Rank]closeness{}
-	for _, c := range all {
-		if was, known := closest[c.rank]; !c.failing && (!known || c.apart < was) {
-			closest[c.rank] = c.apart
-		}
-	}
-	for i := range all {
-		if c := &all[i]; c.failing {
-			c.apart = max(c.apart, closest[c.rank])
-		}
 	}
 }
 

@@ -286,8 +286,8 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 		}
 		return t
 	}
-	best, usual := apart, federation.ClusterName("")
-	for _, cluster := range w.mayGain(d.Candidates) {
+	best, usual, gaining := apart, federation.ClusterName(""), w.mayGain(d.Candidates)
+	for _, cluster := range gaining {
 		best, usual = min(best, localityAt(cluster).closeness), cmp.Or(usual, cluster)
 	}
 	plain := slices.Clone(d.Candidates)
@@ -295,14 +295,16 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 	if t := localityAt(usual); t.closeness > best {
 		returns = t.back
 	}
+	lagging := w.lagFailing(d.Candidates, gaining, func(cluster federation.ClusterName) closeness { return localityAt(cluster).closeness })
 	for i := range w.exporters {
 		x := &w.exporters[i]
 		t := localityAt(x.export.Cluster)
-		if t.closeness <= best {
+		counted := max(t.closeness, lagging[x.export.Cluster])
+		if counted <= best {
 			continue
 		}
-		x.place.apart, next.following.behind = t.closeness-best, append(next.following.behind, x.export.Cluster)
-		if was.share(x.export.Cluster) == 0 {
+		x.place.apart, next.following.behind = counted-best, append(next.following.behind, x.export.Cluster)
+		if was.share(x.export.Cluster) == 0 || t.closeness <= best {
 			continue
 		}
 		if w.followRamp = shortest(w.followRamp, t.ramp); t.abrupt && w.pulled && sameSources(was.cause.policies, next.cause.policies) {
@@ -317,7 +319,7 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 	}
 	for i := range d.Candidates {
 		c := &d.Candidates[i]
-		_, c.Behind = slices.BinarySearch(next.following.behind, c.Cluster)
+		c.Behind = localityAt(c.Cluster).closeness > best
 		c.Yields = c.Behind && slices.ContainsFunc(plain, func(o Candidate) bool { return o.Cluster == c.Cluster && o.Want > 0 })
 		if t := localityAt(c.Cluster); t.closeness != together {
 			c.Apart = new(t.cause)
@@ -330,13 +332,14 @@ func (w *weighing) follow(d *Decision, was, next *course) (returns time.Duration
 // and a failing cluster that the policy lets keep its rank beside one that works.
 func (w *weighing) mayGain(cs []Candidate) (out []federation.ClusterName) {
 	w.narrow(cs)
-	var best [2]bool
+	var best [3]bool
 	for i := range cs {
 		c := &cs[i]
 		if !w.takes(c) {
 			continue
 		}
-		drawbacks := [2]bool{placed(c.Cluster, w.ground.sites[c.Cluster], &w.rules).standby, !c.Rank().Works()}
+		health := w.healthOf(c)
+		drawbacks := [3]bool{placed(c.Cluster, w.ground.sites[c.Cluster], &w.rules).standby, health == failsAll, health == failsMost}
 		switch order := slices.CompareFunc(drawbacks[:], best[:], compareBools); {
 		case len(out) == 0 || order < 0:
 			best, out = drawbacks, append(out[:0], c.Cluster)
