@@ -30,7 +30,7 @@ func (f faultFinder) of(d *routing.Decision, c *routing.Candidate) (cause string
 		return "its export was gone", f.now
 	case f.lost(c):
 		return "it could not be reached", f.now
-	case podFault(c) != "" && !f.inDrainedZone(c):
+	case podFault(c) != "" && !f.inDrainedZone(c) && !keepsCalls(d, c):
 		return podFault(c), f.now
 	case c.Left && f.failsOwnCalls(d.Port.Service, c):
 		return "its calls failed", f.lastFailedCall(d, c.Cluster)
@@ -41,6 +41,11 @@ func (f faultFinder) of(d *routing.Decision, c *routing.Candidate) (cause string
 // failsOwnCalls says whether gateways report bad calls of a cluster that neither its link nor a drill explains.
 func (f faultFinder) failsOwnCalls(service federation.ServiceName, c *routing.Candidate) bool {
 	return failsCalls(c.Degraded) && !f.evidence.degraded[target{cluster: c.Cluster}] && !f.drilled(service, c.Cluster)
+}
+
+// keepsCalls says whether the policy's mode leaves calls at a cluster whose pods fail the health check. A hold would move them.
+func keepsCalls(d *routing.Decision, c *routing.Candidate) bool {
+	return c.Share > 0 && !d.MovesDegraded()
 }
 
 // inDrainedZone says whether a cluster has pods that only the drain of a zone keeps from being ready.
