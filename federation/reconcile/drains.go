@@ -1,7 +1,9 @@
 package reconcile
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -42,7 +44,6 @@ func (c drainClock) recall(drains []federation.Drain, seen map[federation.Policy
 func (c drainClock) hold(drains []federation.Drain, s *Spec, now time.Duration) []HeldDrain {
 	stored := make(map[federation.PolicyID]bool, len(drains))
 	var out []HeldDrain
-	holding := 0
 	for _, d := range drains {
 		stored[d.ID] = true
 		if c[d.ID].revision != d.Revision {
@@ -54,11 +55,8 @@ func (c drainClock) hold(drains []federation.Drain, s *Spec, now time.Duration) 
 			h.Why = fmt.Sprintf("cluster %s is not among the authors that spec.authority of this cluster's MeshFederation names", d.ID.Origin)
 		case d.For > 0 && now-c[d.ID].since >= d.For:
 			h.Why = fmt.Sprintf("its %s are over", d.For)
-		case holding == federation.MaxDrains:
-			h.Why = fmt.Sprintf("%d other drains hold, and no more may", federation.MaxDrains)
 		default:
 			h.Holds = true
-			holding++
 		}
 		out = append(out, h)
 	}
@@ -67,7 +65,26 @@ func (c drainClock) hold(drains []federation.Drain, s *Spec, now time.Duration) 
 			delete(c, id)
 		}
 	}
+	keepOldest(out)
 	return out
+}
+
+// keepOldest takes the newest drains out of force if more than federation.MaxDrains hold. Authors refuse a drain beyond that
+// limit, but two of them may write at the same time.
+func keepOldest(drains []HeldDrain) {
+	if len(drains) <= federation.MaxDrains {
+		return
+	}
+	var holding []*HeldDrain
+	for i := range drains {
+		if drains[i].Holds {
+			holding = append(holding, &drains[i])
+		}
+	}
+	slices.SortStableFunc(holding, func(a, b *HeldDrain) int { return cmp.Compare(a.Revision, b.Revision) })
+	for _, d := range holding[min(len(holding), federation.MaxDrains):] {
+		d.Holds, d.Why = false, fmt.Sprintf("%d older drains are in force, which is the limit", federation.MaxDrains)
+	}
 }
 
 func inForceDrains(held []HeldDrain) []federation.Drain {

@@ -84,3 +84,15 @@ func TestAMemberThatRegistersAnotherRegionThanIsAttestedStandsNowhere(t *testing
 		t.Errorf("%v", got)
 	}
 }
+
+func TestANewDrainDisplacesNoOlderOne(t *testing.T) {
+	drains := []federation.Drain{drainOf("a", "newest", 0, 1000)}
+	for i := range uint64(federation.MaxDrains) {
+		drains = append(drains, drainOf("b", fmt.Sprintf("%03d", i), 0, 1+i))
+	}
+	for i, held := range (drainClock{}).hold(drains, &Spec{}, 0) {
+		if held.ID != drains[i].ID || held.Holds != (i > 0) {
+			t.Errorf("at %d, %s holds: %t", i, held.ID, held.Holds)
+		}
+	}
+}

@@ -2,6 +2,8 @@ package drain
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"time"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -63,6 +65,9 @@ func (c *Controller) foresee(view *reconcile.View, drain *api.Drain, d federatio
 	switch {
 	case view.UnknownPlace(d) != "":
 		return plan.Plan{}, obstacle{api.ReasonUnknownPlace, unknownPlace(view, d)}
+	case inForceBeside(view, drain)+len(others) >= federation.MaxDrains:
+		return plan.Plan{}, obstacle{api.ReasonInvalid, fmt.Sprintf(
+			"%d drains are in force, which is the limit, so nothing is drained: end one with `causewayctl undrain`, and create this one again", federation.MaxDrains)}
 	case drain.Spec.Force && d.Zone == "":
 		return plan.Plan{}, forced
 	}
@@ -78,6 +83,17 @@ func (c *Controller) foresee(view *reconcile.View, drain *api.Drain, d federatio
 		return p, obstacle{api.ReasonInvalid, "the drain's effect cannot be computed, so nothing is drained; create it again with spec.force to drain anyway: " + err.Error()}
 	}
 	return p, obstacleIn(p, false)
+}
+
+// inForceBeside counts the other drains that will be in force when drain starts.
+func inForceBeside(view *reconcile.View, drain *api.Drain) (n int) {
+	over := overBy(view, drain)
+	for _, held := range view.Drains {
+		if held.Holds && held.ID != idOf(view, drain.Name) && !slices.Contains(over, held.ID) {
+			n++
+		}
+	}
+	return n
 }
 
 // overBy returns the active drains that will have ended when drain starts at spec.from, or within handover after that.
