@@ -115,11 +115,11 @@ func TestBundle(t *testing.T) {
 
 	// There is no kubelet, so logs and the admin port are the test's.
 	logs := handlerTransport(func(w http.ResponseWriter, r *http.Request) {
-		if q := r.URL.Query(); q.Get("tailLines") != "100" || q.Get("limitBytes") == "" {
-			t.Errorf("an unbounded log: %s", r.URL)
+		if q := r.URL.Query(); q.Get("tailLines") != "100" || q.Has("limitBytes") { // with limitBytes, the kubelet drops the newest lines
+			t.Errorf("not the end of the log: %s", r.URL)
 		}
 		if r.URL.Query().Get("previous") == "true" {
-			_, _ = io.WriteString(w, strings.Repeat("0123456789abcde\n", maxLogBytes/8))
+			_, _ = io.WriteString(w, strings.Repeat("0123456789abcde\n", maxLogBytes/4)+"the newest line\n")
 			return
 		}
 		_, rest, _ := strings.Cut(key, "\n")
@@ -170,7 +170,8 @@ func TestBundle(t *testing.T) {
 			"objects/pods.json": {"DB_PASSWORD", "483183820", "--log-level=info", "Passthrough", "example.org/note", "proxy.example.org"}, "objects/statefulsets.json": {"INNOCENT"},
 			"objects/configmaps.json": {"settings"}, "objects/serviceexports.json": {"checkout"}, "events/namespace.json": {"cannot log in with [redacted]"},
 			"pods/gateway-0/gateway.log": {"msg=started"}, "pods/gateway-0/config.json": {"18446744073709551615"}, "check.json": {"message"},
-			"errors.txt": {"objects/meshfederations.json: ", "pods/gateway-0/tunnels.json: querying gateway-0: waiting", "gateway.previous.log: cut at 4 MiB"},
+			"errors.txt":                          {"objects/meshfederations.json: ", "pods/gateway-0/tunnels.json: querying gateway-0: waiting", "gateway.previous.log: its oldest lines"},
+			"pods/gateway-0/gateway.previous.log": {"the newest line"},
 		} {
 			for _, want := range wants {
 				if !strings.Contains(files[name], want) {

@@ -5,25 +5,18 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"path"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/causeway-mesh/causeway/cmd/internal/inspect"
 	"github.com/causeway-mesh/causeway/federation/adminapi"
 )
 
-const (
-	// maxPods is how many pods' logs and routes are collected.
-	maxPods = 64
-	// maxLogBytes bounds one container's log.
-	maxLogBytes = 4 << 20
-)
+// maxPods is how many pods' logs and routes are collected.
+const maxPods = 64
 
 // route is a path of an admin port, and the file that it is kept in.
 type route struct {
@@ -87,37 +80,4 @@ func (c *collector) collectRoutes(ctx context.Context, p *corev1.Pod) {
 		}
 		c.add(file, body)
 	}
-}
-
-func (c *collector) collectLogs(ctx context.Context, p *corev1.Pod) {
-	if c.cfg.LogLines == 0 {
-		return
-	}
-	for _, container := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
-		c.collectLog(ctx, p.Name, container.Name+".log", corev1.PodLogOptions{Container: container.Name})
-		if container.RestartCount > 0 {
-			c.collectLog(ctx, p.Name, container.Name+".previous.log", corev1.PodLogOptions{Container: container.Name, Previous: true})
-		}
-	}
-}
-
-func (c *collector) collectLog(ctx context.Context, pod, name string, options corev1.PodLogOptions) {
-	ctx, cancel := context.WithTimeout(ctx, adminapi.QueryTimeout)
-	defer cancel()
-	file := path.Join("pods", pod, name)
-	options.TailLines, options.LimitBytes = ptr.To(c.cfg.LogLines), ptr.To[int64](maxLogBytes)
-	stream, err := c.kube.CoreV1().Pods(c.cfg.Namespace).GetLogs(pod, &options).Stream(ctx)
-	if err != nil {
-		c.failed(file, err)
-		return
-	}
-	defer func() { _ = stream.Close() }()
-	log, err := io.ReadAll(io.LimitReader(stream, maxLogBytes))
-	if err == nil && len(log) == maxLogBytes {
-		err = fmt.Errorf("cut at %d MiB, so its newest lines are missing: ask for fewer lines", maxLogBytes>>20)
-	}
-	if err != nil {
-		c.failed(file, err)
-	}
-	c.add(file, log)
 }
