@@ -14,6 +14,7 @@ import (
 // speaks of, nil if there is none, are kept longest.
 func succeed(p, old federation.Policy, record *federation.Rollout) federation.Policy {
 	p.Observed = max(p.Observed, p.Generation)
+	p.Generation = nextGeneration(p, old)
 	switch back, undone := undone(old); {
 	case old.Order == 0:
 		p.History = nil
@@ -33,6 +34,18 @@ func succeed(p, old federation.Policy, record *federation.Rollout) federation.Po
 	}
 	p.History = rollout.Trim(p.History, record)
 	return p
+}
+
+// nextGeneration is the number that p gets if it becomes a new version. Rollouts and undos tell versions apart by that number,
+// so it rises even if the object's generation has not, as after an edit of an annotation.
+func nextGeneration(p, old federation.Policy) int64 {
+	switch {
+	case old.Order == 0, p.Generation == 0, p.Observed < old.Observed: // no predecessor, no object, or a new object of that name
+		return p.Generation
+	case p.Observed == old.Observed && p.Active != old.Active: // the operator's own step of a promotion, which has no waves
+		return max(p.Generation, old.Generation)
+	}
+	return max(p.Generation, old.Generation+1)
 }
 
 // takenBack says whether the newest version was rolled out and taken back, as by a gate: for
