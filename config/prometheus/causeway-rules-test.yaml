@@ -119,17 +119,17 @@ tests:
     interval: 5s
     input_series:
       - {series: 'causeway_engine_verdict_info{observer="a", peer="b", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
-      - {series: 'causeway_engine_verdict_info{observer="a", peer="c", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
       - {series: 'causeway_engine_relays{observer="a", peer="b", link="direct"}', values: "1x30"}
-      - {series: 'causeway_engine_relays{observer="a", peer="c", link="none"}', values: "1x30"}
-      - {series: 'causeway_engine_verdict_info{observer="a", peer="e", region="r", verdict="LinkDown", cause="OthersReachIt"}', values: "1x30"}
+      - {series: 'causeway_engine_verdict_info{observer="a", peer="c", region="r", verdict="LinkDown", cause="BothDialOut"}', values: "1x30"}
+      - {series: 'causeway_engine_relays{observer="a", peer="c", link="none"}', values: "0x30"}
+      - {series: 'causeway_engine_verdict_info{observer="a", peer="e", region="r", verdict="ClusterDown", cause="NobodyReachesIt"}', values: "1x30"}
       - {series: 'causeway_engine_relays{observer="a", peer="e", link="none"}', values: "0x30"}
     promql_expr_test:
       - expr: 'ALERTS{alertname="CausewayPeerDead"}'
         eval_time: 1m
         exp_samples:
           - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="b", region="r", verdict="LinkDown", cause="OthersReachIt"}', value: 1}
-          - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="e", region="r", verdict="LinkDown", cause="OthersReachIt"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="e", region="r", verdict="ClusterDown", cause="NobodyReachesIt"}', value: 1}
 
   - name: verdicts
     interval: 5s

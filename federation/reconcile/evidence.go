@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -15,17 +16,33 @@ func evidence(r *round, paths map[federation.ClusterName][]table.PathReport) map
 	if r.Spec == nil {
 		return out
 	}
-	hints := hintsByPeer(r.Peers.Hints, r.self)
+	hints, spokes := hintsByPeer(r.Peers.Hints, r.self), dialOutOnly(r.stored.Members)
 	for name, m := range r.stored.Members {
 		if name == r.self {
 			continue
 		}
 		_, leased := r.stored.Presence[name]
 		leased = leased && r.Store.Client.Connected // else we would not hear that the lease has ended
+		witnesses := len(r.stored.Members) - 1
+		if spokes[name] { // no other spoke can have a link to it, so none can tell whether it is down
+			witnesses = len(r.stored.Members) - len(spokes)
+			hints[name] = slices.DeleteFunc(hints[name], func(l federation.Leg) bool { return spokes[l.From] && spokes[l.To] })
+		}
 		out[name] = liveness.Evidence{
-			Self: r.self, Others: len(r.stored.Members) - 1, Paths: paths[name], Member: r.Peers.membership(name),
+			Self: r.self, Others: witnesses, Paths: paths[name], Member: r.Peers.membership(name),
 			Owner:        liveness.Owner{Age: r.Peers.silence(name), Slack: r.Peers.Members[name].Slack, APIServerLost: r.Peers.apiServerLost(m), LeaseLost: m.LeaseLost, Leased: leased},
-			Unregistered: len(m.Gateways) == 0, Legs: hints[name],
+			Unregistered: len(m.Gateways) == 0, Legs: hints[name], BothDialOut: spokes[name] && spokes[r.self],
+		}
+	}
+	return out
+}
+
+// dialOutOnly returns the members that accept no connections.
+func dialOutOnly(members map[federation.ClusterName]federation.Member) map[federation.ClusterName]bool {
+	out := map[federation.ClusterName]bool{}
+	for name, m := range members {
+		if len(m.Gateways) > 0 && !slices.ContainsFunc(m.Gateways, func(g federation.GatewayAddress) bool { return !g.OutboundOnly() }) {
+			out[name] = true
 		}
 	}
 	return out

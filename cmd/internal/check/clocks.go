@@ -43,7 +43,7 @@ func checkClockSkew(j judge) []Result {
 	peers := j.peers()
 	for _, p := range peers {
 		switch skew, known := j.Skew.Value[p.Name]; {
-		case relayedByDesign(p, j.dialsOut()): // the two never gossip directly, and each compares itself with the relay
+		case bothDialOut(p, j.dialsOut()): // the two never gossip directly, and each compares itself with a third cluster
 		case !known || !gossips(p): // a silent peer's last reading stays in the metric
 			unknown = append(unknown, p.Name)
 		case skew.Abs() > noticeableSkew:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -59,12 +60,13 @@ func checkLinks(j judge) []Result {
 	}
 	var own, others, losses, operators []Result
 	var names []string
-	relays := slices.ContainsFunc(j.Status.Value.Members, func(m explain.Member) bool { return m.Transit })
 	dialsOut := j.dialsOut()
 	for _, p := range peers {
 		names = append(names, p.Name)
 		back := legs[pair{p.Name, self}]
-		if r := outbound(self, p, back, paths[p.Name], untrusted[p.Name] != "", dialsOut); r.Status != OK || legs[pair{self, p.Name}].UsualMS == 0 {
+		if bothDialOut(p, dialsOut) && (len(p.Via) > 0 || p.Verdict == string(federation.LinkDown)) {
+			own = append(own, betweenSpokes(self, p, j.Status.Value.Services))
+		} else if r := outbound(self, p, back, paths[p.Name], untrusted[p.Name] != ""); r.Status != OK || legs[pair{self, p.Name}].UsualMS == 0 {
 			own = append(own, r) // a slow one has a result of its own
 		}
 		losses = append(losses, lossy(pair{self, p.Name}, p.Loss)...)
@@ -74,7 +76,7 @@ func checkLinks(j judge) []Result {
 				continue
 			}
 			l := legs[pair{p.Name, to.Name}]
-			if result := reported(p, to, l, relays); to.Self {
+			if result := reported(p, to, l); to.Self {
 				own = append(own, result)
 			} else {
 				others = append(others, result)
@@ -127,24 +129,45 @@ func dialsOutOnly(addresses []string) bool {
 	return len(addresses) > 0 && !slices.ContainsFunc(addresses, func(a string) bool { return !federation.GatewayAddress{Address: a}.OutboundOnly() })
 }
 
-// relayedByDesign says whether a relay leads to a peer with which this cluster can have no direct link.
-func relayedByDesign(peer explain.Member, dialsOut bool) bool {
-	return dialsOut && len(peer.Via) > 0 && dialsOutOnly(peer.Gateways)
+// bothDialOut says whether this cluster can have no direct link to a peer.
+func bothDialOut(peer explain.Member, dialsOut bool) bool {
+	return dialsOut && dialsOutOnly(peer.Gateways)
+}
+
+func noDirectLink(p pair) Result {
+	return link.ok("%s: both only dial out, so they have no direct link", p)
+}
+
+// betweenSpokes judges the link to a peer that only dials out, as this cluster does. It is missed only if calls go there without a relay.
+func betweenSpokes(self string, peer explain.Member, services []explain.Service) Result {
+	p := pair{self, peer.Name}
+	if len(peer.Via) > 0 {
+		return link.ok("%s: both only dial out; reached via %s", p, list(peer.Via))
+	}
+	var stranded []string
+	for _, s := range services {
+		if slices.ContainsFunc(s.Candidates, func(c explain.Candidate) bool { return c.Cluster == peer.Name && c.Share > 0 }) {
+			stranded = append(stranded, s.Service)
+		}
+	}
+	if len(stranded) == 0 {
+		return noDirectLink(p)
+	}
+	return link.warn("%s: both only dial out and no relay joins them, so calls to %s cannot reach %s", p, list(slices.Compact(stranded)), p.to).
+		fix("If clients here call those services, set gateway.transit in a third cluster, or expose the gateways of %s or %s.", p.from, p.to)
 }
 
 func openPort(p pair, addresses []string) string {
 	if dialsOutOnly(addresses) {
-		return fmt.Sprintf("%s only dials out: its gateways must be ready, and reach those of %s. If both only dial out, expose the gateways of one, or set gateway.transit in a third cluster.", p.to, p.from)
+		return fmt.Sprintf("%s only dials out: its gateways must be ready, and reach those of %s.", p.to, p.from)
 	}
 	return fmt.Sprintf("Allow TCP from the pods of %s to %s, in firewalls, load balancers and NetworkPolicies.", p.from, cmp.Or(list(addresses), "the gateways of "+p.to))
 }
 
 // outbound judges the connections that this cluster makes to a peer. back is the peer's report of the other direction.
-func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, untrusted, dialsOut bool) Result {
+func outbound(self string, peer explain.Member, back explain.Leg, paths []Path, untrusted bool) Result {
 	p := pair{self, peer.Name}
 	switch kind := federation.VerdictKind(peer.Verdict); {
-	case relayedByDesign(peer, dialsOut):
-		return link.ok("%s: both only dial out; reached via %s", p, list(peer.Via))
 	case len(peer.Via) > 0:
 		return link.warn("%s: %s: %s", p, peer.Verdict, peer.Cause).fix("Calls that no other cluster can take go via %s, if their residency allows it. %s", list(peer.Via), openPort(p, peer.Gateways))
 	case peer.Reason == liveness.ReasonFlapping:
@@ -200,13 +223,13 @@ func silentPath(p pair, peer explain.Member, back explain.Leg, failed problem) R
 }
 
 // reported judges a link that only the peer at its start can measure.
-func reported(from, to explain.Member, l explain.Leg, relays bool) Result {
+func reported(from, to explain.Member, l explain.Leg) Result {
 	p := pair{from.Name, to.Name}
 	switch {
+	case dialsOutOnly(from.Gateways) && dialsOutOnly(to.Gateways):
+		return noDirectLink(p)
 	case !current(l, from):
 		return link.skip("%s: no current report has arrived from %s", p, p.from).fix("Run the check in %s.", p.from)
-	case l.State == string(table.PathDown) && dialsOutOnly(from.Gateways) && dialsOutOnly(to.Gateways) && relays:
-		return link.ok("%s: both only dial out, and need a relay", p)
 	case l.State == string(table.PathDown):
 		return link.fail("%s: down, as %s reports", p, p.from).fix("%s The check in %s shows the cause.", openPort(p, to.Gateways), p.from)
 	case l.Estimated:
@@ -243,19 +266,26 @@ func operatorOf(peer explain.Member) []Result {
 
 // checkLinksWithoutOperator makes do with the gateways' own probes, or else with the MeshFederation's status.
 func checkLinksWithoutOperator(j judge) []Result {
-	self := "this cluster"
+	self, addresses := "this cluster", []string(nil)
 	if j.federation != nil {
 		self = j.federation.Spec.Cluster.Name
+		for _, a := range j.federation.Spec.Gateway.Addresses {
+			addresses = append(addresses, string(a.Address))
+		}
 	}
 	var own []Result
 	paths := pathsByPeer(j)
 	for _, name := range slices.Sorted(maps.Keys(paths)) {
-		own = append(own, probed(pair{self, name}, paths[name]))
+		own = append(own, probed(pair{self, name}, paths[name], dialsOutOnly(addresses)))
 	}
 	if len(own) == 0 && j.federation != nil && !j.leaderless {
 		for _, m := range j.federation.Status.Members {
-			if !m.Self {
-				own = append(own, outbound(self, explain.Member{Name: m.Name, Verdict: m.Verdict, Cause: m.Cause}, explain.Leg{}, nil, false, false))
+			switch {
+			case m.Self:
+			case strings.HasSuffix(m.Cause, liveness.CauseBothDialOut): // the status has no reason
+				own = append(own, noDirectLink(pair{self, m.Name}))
+			default:
+				own = append(own, outbound(self, explain.Member{Name: m.Name, Verdict: m.Verdict, Cause: m.Cause}, explain.Leg{}, nil, false))
 			}
 		}
 	}
@@ -263,9 +293,11 @@ func checkLinksWithoutOperator(j judge) []Result {
 		[]Result{link.unread(fmt.Errorf("links from other clusters: %w", cmp.Or(j.Status.Err, ErrNoLeader)))})
 }
 
-func probed(p pair, paths []Path) Result {
+func probed(p pair, paths []Path, dialsOut bool) Result {
 	up, some := slices.ContainsFunc(paths, func(p Path) bool { return p.State == table.PathUp }), down(paths)
 	switch {
+	case dialsOut && !slices.ContainsFunc(paths, func(p Path) bool { return !dialsOutOnly([]string{p.Address}) }):
+		return noDirectLink(p)
 	case up && len(some) > 0:
 		return link.warn("%s: some tunnels are down: %s", p, list(some)).fix("%s", openPort(p, nil))
 	case up:

@@ -1,8 +1,11 @@
 package check
 
 import (
+	"errors"
 	"slices"
 	"testing"
+
+	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 )
 
 // relayed has "a" and "b" reach each other only through "c".
@@ -44,9 +47,39 @@ func TestARelayBetweenClustersThatOnlyDialOutIsNoFinding(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	wantOK(t, r, "a -> b: both only dial out; reached via c")
+}
 
-	f.Status.Value.Members[1].Via = nil
-	if got := findings(t, Judge(f)); len(got) != 2 || !matches(got[1], "failed link: a -> b*set gateway.transit") {
-		t.Errorf("without a relayed path: %q", got)
+// spokes has "a" and "b" only dial out, and no cluster relay.
+func spokes() *Facts {
+	const address = "gw.outbound-only.invalid.:15443"
+	f := relayed()
+	status := &f.Status.Value
+	status.Members[0].Gateways, status.Members[1].Gateways = []string{address}, []string{address}
+	status.Members[1].Via, status.Members[2].Transit, status.Services[0].Candidates[0].Via = nil, false, ""
+	f.Federation().Spec.Gateway.Addresses = []api.GatewayAddress{{Address: address}}
+	f.Gateways.Value[0].Paths.Value = []Path{{Cluster: "b", Address: address, State: "Down"}, {Cluster: "c", Address: "c:1", State: "Up"}}
+	status.Services[0].Candidates[0].Share, f.Service = 1, nil
+	return f
+}
+
+func TestTheMissingLinkBetweenSpokesIsAFindingOnlyIfCallsNeedIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Facts)
+		want   []string
+	}{
+		"nothing is imported from it": {func(f *Facts) { f.Status.Value.Services = nil }, nil},
+		"calls go there":              {func(*Facts) {}, []string{"warning link: a -> b: both only dial out*shop/checkout*gateway.transit"}},
+		"it is lost": {func(f *Facts) {
+			f.Status.Value.Services, f.Status.Value.Members[1].Verdict = nil, "ClusterDown"
+		}, []string{"failed link: a -> b: ClusterDown"}},
+	} {
+		f := spokes()
+		c.change(f)
+		if got := findings(t, Judge(f)); !slices.EqualFunc(got, c.want, matches) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
 	}
+	f := spokes()
+	f.Status.Err = errors.New("forbidden")
+	wantOK(t, Judge(f), "a -> b: both only dial out, so they have no direct link")
 }

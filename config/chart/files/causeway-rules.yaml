@@ -40,8 +40,7 @@ groups:
     rules:
       - alert: CausewayPeerDead
         expr: |
-          max by (observer, peer, region, verdict, cause) (causeway_engine_verdict_info{verdict=~"LinkDown|GatewayDown|ClusterDown"}) == 1
-          unless on (observer, peer) causeway_engine_relays{link="none"} > 0
+          max by (observer, peer, region, verdict, cause) (causeway_engine_verdict_info{verdict=~"LinkDown|GatewayDown|ClusterDown", cause!="BothDialOut"}) == 1
         for: 10s
         labels: {severity: critical}
         annotations:

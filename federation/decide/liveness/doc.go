@@ -41,9 +41,11 @@
 //	            fell silent with it, two at least
 //	down      its beats went on reaching us                 LinkDown          TheyDoNotHearUs
 //	down      it says that ours went on reaching it         LinkDown          WeDoNotHearThem
-//	down      another cluster reaches it                    LinkDown          OthersReachIt
+//	down      another cluster reaches it, and we or it      LinkDown          OthersReachIt
+//	            accept connections
 //	down      its owner spoke since, and all others that    GatewayDown       NobodyReachesIt
 //	            can tell say down
+//	down      both clusters only dial out                   LinkDown          BothDialOut
 //	down      otherwise                                     LinkDown          Silent
 //	unknown   it has registered no gateway                  Unknown           NoGateways
 //	unknown   no local gateway has reported                 Unknown           NoReport

@@ -71,11 +71,18 @@ const (
 	ReasonOthersReachIt   = "OthersReachIt"
 	ReasonNobodyReachesIt = "NobodyReachesIt"
 	ReasonWeMayBeCutOff   = "WeMayBeCutOff"
+	ReasonBothDialOut     = "BothDialOut"
 	ReasonSilent          = "Silent"
 	ReasonNoGateways      = "NoGateways"
 	ReasonNoReport        = "NoReport"
 	ReasonNoProof         = "NoProof"
 )
+
+// CauseBothDialOut is the cause of a verdict with ReasonBothDialOut.
+const CauseBothDialOut = "both clusters only dial out, so they have no direct link"
+
+// Faulty says whether a verdict shows that something has failed. A link that cannot exist is down, and is no fault.
+func Faulty(v federation.Verdict) bool { return v.Kind.Dead() && v.Reason != ReasonBothDialOut }
 
 // Evidence is what is known of one peer cluster at one moment. All ages are on the
 // caller's monotonic clock.
@@ -89,12 +96,14 @@ type Evidence struct {
 	Owner Owner
 	// Unregistered: its registration in the policy store names no gateway.
 	Unregistered bool
+	// BothDialOut says that neither the peer nor our cluster accepts connections. Paths are then always down, and prove nothing.
+	BothDialOut bool
 	// Legs are hints: what other clusters say of their ways to the peer, and what the
 	// peer says of its way to us (Leg.To is Self then).
 	Legs []federation.Leg
 	// Self is our own cluster.
 	Self federation.ClusterName
-	// Others is how many clusters there are beside the peer, ours included; 0 is read
+	// Others is how many clusters can have a link to the peer, ours included; 0 is read
 	// as 1.
 	Others int
 }
@@ -121,6 +130,9 @@ func (o Owner) speaks() bool { return o.heard() && o.Age <= StatementMaxAge+o.Sl
 
 // fellSilent: what it said last of its own state may have outlived it.
 func (o Owner) fellSilent() bool { return o.heard() && !o.speaks() && !o.Leased }
+
+// probed says whether our gateways have a path to the peer that could answer.
+func (e Evidence) probed() bool { return len(e.Paths) > 0 && !e.BothDialOut }
 
 // gone says whether the peer's control plane is silent for long enough to help to prove its death.
 func (e Evidence) gone() bool {

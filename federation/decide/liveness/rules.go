@@ -21,14 +21,14 @@ type suspicion struct {
 }
 
 // suspect looks at all peers: at least two must agree before we doubt ourselves. One without a
-// gateway has no tunnel that could fall silent, and only its owner's word can tell.
+// gateway or a direct link has no tunnel that could fall silent, and only its owner's word can tell.
 func suspect(evidence map[federation.ClusterName]Evidence) suspicion {
 	s := suspicion{isolated: true, left: 1, silences: map[federation.ClusterName]time.Duration{}}
 	heard, speak := 0, 0
 	silence := time.Duration(math.MaxInt64) // since when all are silent
 	for name, e := range evidence {
 		heard, speak = heard+count(e.Owner.heard()), speak+count(e.Owner.speaks())
-		if len(e.Paths) == 0 {
+		if !e.probed() {
 			s.left += count(e.Owner.speaks())
 			continue
 		}
@@ -43,7 +43,7 @@ func suspect(evidence map[federation.ClusterName]Evidence) suspicion {
 		s.left += count(paths.state == table.PathUp || paths.hostsAnswer() || e.Owner.speaks())
 	}
 	for _, e := range evidence {
-		if len(e.Paths) == 0 && e.Owner.spokeAfter(silence) {
+		if !e.probed() && e.Owner.spokeAfter(silence) {
 			s.isolated = false
 		}
 	}
@@ -72,7 +72,7 @@ func judge(e Evidence, self suspicion) Held {
 		h.Kind, h.Reason, h.Cause = answering(e, paths, self.deaf)
 	case table.PathDown:
 		h.Kind, h.Reason, h.Cause = silent(e, paths, self)
-		h.Agree = 1 + len(e.others(paths.silence, self).dead)
+		h.Agree = count(!e.BothDialOut) + len(e.others(paths.silence, self).dead)
 	default:
 		h.Kind = federation.Unknown
 		h.Reason, h.Cause = unproved(e)
@@ -119,10 +119,12 @@ func silent(e Evidence, paths summary, self suspicion) (federation.VerdictKind, 
 		return federation.LinkDown, ReasonTheyDoNotHearUs, "one way only: its heartbeats still arrived here, but it does not receive ours: " + paths.cause
 	case e.hearsUs():
 		return federation.LinkDown, ReasonWeDoNotHearThem, "one way only: it reports that our heartbeats still arrived, but we do not receive its own: " + paths.cause
-	case len(others.reach) > 0:
+	case len(others.reach) > 0 && !e.BothDialOut:
 		return federation.LinkDown, ReasonOthersReachIt, fmt.Sprintf("no tunnel of ours answers, %s still reaches it: %s", names(others.reach), paths.cause)
 	case others.nobody() && e.Owner.spokeAfter(paths.silence):
 		return federation.GatewayDown, ReasonNobodyReachesIt, "its operator still gossips, but no tunnel of any cluster answers: " + paths.cause
+	case e.BothDialOut:
+		return federation.LinkDown, ReasonBothDialOut, CauseBothDialOut
 	}
 	return federation.LinkDown, ReasonSilent, "no tunnel answers: " + paths.cause
 }
