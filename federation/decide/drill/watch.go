@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/liveness"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
@@ -166,7 +167,7 @@ func (c change) away(t federation.DrillTarget, present map[federation.ClusterNam
 		if _, there := c.in.Presence[name]; present[name] && !there {
 			return fmt.Sprintf("the operators of %s are still silent", name)
 		}
-		if v := c.in.Verdicts[name]; name != c.in.Self && Broken(t, self, c.in.Members[name]) && v.Kind.Dead() {
+		if v := c.in.Verdicts[name]; name != c.in.Self && Broken(t, self, c.in.Members[name]) && liveness.Faulty(v) {
 			return fmt.Sprintf("%s still finds %s to be %s: %s", c.in.Self, name, v.Kind, v.Cause)
 		}
 	}
