@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/liveness"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
@@ -99,7 +100,7 @@ func (c change) realFault() string {
 	for _, name := range slices.Sorted(maps.Keys(c.in.Members)) {
 		m := c.in.Members[name]
 		broken := slices.ContainsFunc(targets, func(t federation.DrillTarget) bool { return Broken(t, self, m) })
-		if v := c.in.Verdicts[name]; v.Kind.Dead() && !broken && name != c.in.Self {
+		if v := c.in.Verdicts[name]; liveness.Faulty(v) && !broken && name != c.in.Self {
 			return fmt.Sprintf("%s finds %s, which is not the target of a drill, to be %s: %s", c.in.Self, name, v.Kind, v.Cause)
 		}
 		absent := slices.ContainsFunc(targets, func(t federation.DrillTarget) bool { return t.ControlPlane != "" && t.Hits(m) })
