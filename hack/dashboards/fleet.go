@@ -57,10 +57,15 @@ func leaders(width uint32) cog.Builder[dashboard.Panel] {
 		stat(now(sum("observer", "causeway_engine_leading"), "{{observer}}"), base("red"), from(1, "green"), from(2, "orange"))
 }
 
+// exceptSpokes leaves out the pairs of clusters that only dial out, while neither has failed.
+func exceptSpokes(expr string) string {
+	return "(" + expr + ")\nunless on (observer, peer) " + pick("causeway_engine_verdict_info", observed+`, cause="BothDialOut"`)
+}
+
 func unreachedPeers(width uint32) cog.Builder[dashboard.Panel] {
 	dead := highest("observer, peer", "causeway_liveness_verdict", observed+`, verdict=~"LinkDown|GatewayDown|ClusterDown"`)
 	return panel{id: 3, title: "Unreachable peers", about: "Pairs of observer and peer whose verdict is LinkDown, GatewayDown or ClusterDown.", width: width}.
-		stat(now(aggregate("sum", "", dead), "pairs"), base("green"), from(1, "red"))
+		stat(now(aggregate("sum", "", exceptSpokes(dead)), "pairs"), base("green"), from(1, "red"))
 }
 
 func connectedGateways(width uint32) cog.Builder[dashboard.Panel] {
@@ -85,7 +90,7 @@ func verdictPanels() []cog.Builder[dashboard.Panel] {
 	const info = "causeway_engine_verdict_info"
 	return []cog.Builder[dashboard.Panel]{
 		panel{id: 14, title: "Verdicts", about: "The worst verdict that any of the chosen observers has on each cluster.", width: 12}.
-			timeline(series(aggregate("max", "peer", strings.Join(numbered, "\nor ")), "{{peer}}"), verdicts...),
+			timeline(series(aggregate("max", "peer", exceptSpokes(strings.Join(numbered, "\nor "))), "{{peer}}"), verdicts...),
 		panel{id: 15, title: "Verdicts by cause, now", about: "Each verdict with its cause and its age. `causewayctl status` has the cause in full.", unit: seconds, width: 12}.
 			list(highest("observer, peer, region, verdict, cause", info, observed)+"\n* on (observer, peer) group_left ()\n"+
 				highest("observer, peer", "causeway_liveness_verdict_age_seconds", observed), "for", "observer", "peer", "region", "verdict", "cause"),
