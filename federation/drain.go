@@ -36,7 +36,7 @@ type Drain struct {
 }
 
 const (
-	// MaxDrains bounds the drains that count at a time, in the order of their IDs.
+	// MaxDrains bounds the drains that count at a time. The oldest count.
 	MaxDrains = 256
 	// MaxDrainText bounds who asked and why.
 	MaxDrainText = 1024

@@ -61,7 +61,7 @@ func ResidencyOf(exporter ClusterName, svc ServiceName) PolicyID {
 
 // PolicyVersion is what a policy asked for at one time.
 type PolicyVersion struct {
-	// Generation is the origin object's metadata.generation when this was first asked. It
+	// Generation is the origin object's metadata.generation when this was first asked, or higher if an earlier version has that number. It
 	// tells versions apart, and is never compared between clusters.
 	Generation int64
 	// Scope says how the policy names its services. The narrower scope decides before the
