@@ -50,7 +50,11 @@ The Helm chart runs this before an upgrade; causewayctl upgrade runs the same ch
 			if err := upgrade.CheckStep(from, version.Current()); err != nil {
 				return err
 			}
-			changes, latest := upgrade.Find(from), version.Latest().Number
+			latest := version.Latest().Number
+			changes, err := upgrade.Find(ctx, c, from)
+			if err != nil && acceptedSince != latest {
+				return fmt.Errorf("%w. To upgrade without knowing what changes, set the chart value hooks.acceptChangesSince=%s", err, latest)
+			}
 			if err := changes.Refusal(acceptedSince == latest, "set the chart value hooks.acceptChangesSince="+latest); err != nil {
 				return err
 			}

@@ -46,8 +46,14 @@ func PlanUpgrade(ctx context.Context, c *Cluster, o UpgradeOptions) (*Plan, erro
 	if err != nil {
 		return nil, err
 	}
-	if err := upgrade.Find(from).Refusal(o.AcceptChanges || o.DryRun, "give --accept-changes"); err != nil {
-		return nil, refusal(err)
+	if !o.AcceptChanges && !o.DryRun {
+		changes, err := upgrade.Find(ctx, c.kube, from)
+		if err != nil {
+			return nil, refusal(fmt.Errorf("%w. To upgrade without knowing what changes, give --accept-changes", err))
+		}
+		if err := changes.Refusal(false, "give --accept-changes"); err != nil {
+			return nil, refusal(err)
+		}
 	}
 	if !o.Force {
 		after := previous.Values.With(given)
@@ -79,7 +85,10 @@ func PlanUpgrade(ctx context.Context, c *Cluster, o UpgradeOptions) (*Plan, erro
 // UpgradeChanges lists what an upgrade would change. It also works for an installation that is no Helm release.
 func UpgradeChanges(ctx context.Context, c *Cluster, o UpgradeOptions) (upgrade.Changes, error) {
 	from, err := checkStep(ctx, c, o.Force)
-	return upgrade.Find(from), err
+	if err != nil {
+		return nil, err
+	}
+	return upgrade.Find(ctx, c.kube, from)
 }
 
 // checkStep returns what is installed, and refuses to skip a release.

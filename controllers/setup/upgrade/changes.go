@@ -1,8 +1,11 @@
 package upgrade
 
 import (
+	"context"
 	"fmt"
 	"strings"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/federation/version"
 )
@@ -11,31 +14,57 @@ import (
 type Change struct {
 	// Object names it, Effect says what the upgrade does to it, and Remedy how to prevent that.
 	Object, Effect, Remedy string
+	// Manifest is the YAML that Remedy asks to apply, if any.
+	Manifest string
 }
 
 // Changes are those of one cluster.
 type Changes []Change
 
+// entries each find one kind of change.
+var entries = []func(context.Context, *cluster) (Changes, error){
+	renamedImages,
+}
+
 // Find lists what the upgrade will change in a cluster. It is empty once the cluster has left the latest release.
-func Find(from Installed) Changes {
-	if !from.pending || !from.byOverlay {
-		return nil
+func Find(ctx context.Context, kube client.Client, from Installed) (Changes, error) {
+	if !from.pending {
+		return nil, nil
+	}
+	c, err := readCluster(ctx, kube, from)
+	if err != nil {
+		return nil, err
+	}
+	var all Changes
+	for _, entry := range entries {
+		found, err := entry(ctx, c)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+func renamedImages(_ context.Context, c *cluster) (Changes, error) {
+	if !c.installed.byOverlay {
+		return nil, nil
 	}
 	return Changes{{
 		Object: "your kustomize overlay",
 		Effect: "the bases now name their images causeway.invalid/causeway-operator and causeway.invalid/causeway-gateway. New pods cannot start until the overlay replaces those names.",
 		Remedy: "under images, write causeway.invalid/ for causeway/ in each name, and give each entry a newName.",
-	}}
+	}}, nil
 }
 
-// String is a YAML stream, with a comment for each change.
+// String is a YAML stream for `kubectl apply`: a comment for each change, and its manifest.
 func (all Changes) String() string {
 	var out strings.Builder
 	for _, c := range all {
 		for line := range strings.Lines(fmt.Sprintf("%s: %s\nTo do: %s\n", c.Object, c.Effect, c.Remedy)) {
 			out.WriteString("# " + line)
 		}
-		out.WriteString("---\n")
+		out.WriteString(c.Manifest + "---\n")
 	}
 	return out.String()
 }

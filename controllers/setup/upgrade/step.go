@@ -29,8 +29,9 @@ type Installed struct {
 	// orEarlier says that release is only an upper bound.
 	orEarlier bool
 	// pending says that the cluster has yet to take the step from the latest release.
-	pending bool
-	schema  int
+	pending   bool
+	schema    int
+	namespace string
 	// byOverlay says that a kustomize overlay names the images. causeway-install.yaml has none, and never pulls.
 	byOverlay bool
 }
@@ -47,7 +48,7 @@ func ReadInstalled(ctx context.Context, kube client.Reader, namespace string) (I
 	}
 	pod := operators.Spec.Template
 	schema, _ := strconv.Atoi(pod.Annotations[annotationSchema]) // the first releases have none
-	out := Installed{release: numbered(operators.Labels[labelVersion]), pending: schema <= version.Latest().Schema, schema: schema}
+	out := Installed{release: numbered(operators.Labels[labelVersion]), pending: schema <= version.Latest().Schema, schema: schema, namespace: namespace}
 	for _, container := range pod.Spec.Containers {
 		out.byOverlay = out.byOverlay || operators.Labels[labelManagedBy] == "kustomize" && container.ImagePullPolicy != corev1.PullNever
 		image, _, _ := strings.Cut(container.Image, "@")

@@ -22,7 +22,7 @@ import (
 var kube client.Client
 
 func TestMain(m *testing.M) {
-	os.Exit(controllertest.RunWith(m, &kube, controllertest.MCS))
+	os.Exit(controllertest.RunWith(m, &kube, controllertest.MCS, controllertest.Causeway))
 }
 
 // installed puts an operators' Deployment into a new namespace, and reads it.
@@ -46,6 +46,15 @@ func installed(t *testing.T, label, tag string, schema int, amend ...func(*appsv
 		t.Fatal(err)
 	}
 	return out
+}
+
+func find(t *testing.T, from upgrade.Installed) upgrade.Changes {
+	t.Helper()
+	changes, err := upgrade.Find(t.Context(), kube, from)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return changes
 }
 
 func TestNoReleaseIsSkippedWhateverItIsCalled(t *testing.T) {
@@ -82,7 +91,7 @@ func TestAnOverlayIsToldOfTheNewImageNamesOnce(t *testing.T) {
 		}
 	}
 	schema := version.Latest().Schema
-	changes := upgrade.Find(installed(t, "dev", "mine", schema, by("kustomize", corev1.PullIfNotPresent)))
+	changes := find(t, installed(t, "dev", "mine", schema, by("kustomize", corev1.PullIfNotPresent)))
 	if refusal := fmt.Sprint(changes.Refusal(false, "give --yes")); !strings.Contains(refusal, "# To do: under images, write causeway.invalid/") || !strings.HasSuffix(refusal, "give --yes") {
 		t.Errorf("the refusal is %s", refusal)
 	}
@@ -94,7 +103,7 @@ func TestAnOverlayIsToldOfTheNewImageNamesOnce(t *testing.T) {
 		"causeway-install.yaml": installed(t, "dev", "mine", schema, by("kustomize", corev1.PullNever)),
 		"a Helm release":        installed(t, "dev", "mine", schema, by("Helm", corev1.PullIfNotPresent)),
 	} {
-		if changes := upgrade.Find(from); len(changes) > 0 {
+		if changes := find(t, from); len(changes) > 0 {
 			t.Errorf("%s has\n%s", name, changes)
 		}
 	}

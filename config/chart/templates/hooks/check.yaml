@@ -23,6 +23,54 @@ rules:
     resources: [statefulsets]
     resourceNames: [causeway-store]
     verbs: [get]
+  - apiGroups: [federation.causeway.dev]
+    resources: [meshfederations, routingpolicies, accesspolicies]
+    verbs: [list]
+  - apiGroups: [multicluster.x-k8s.io]
+    resources: [serviceexports]
+    verbs: [list]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [get]
+---
+# The saved copy of the policy store has the other clusters' exports and policies.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: causeway-check-upgrade
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "causeway.labels" . | nindent 4 }}
+  annotations:
+    {{- $annotations | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [configmaps]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: causeway-check-upgrade
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "causeway.labels" . | nindent 4 }}
+  annotations:
+    {{- $annotations | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: causeway-check-upgrade
+subjects:
+  - kind: ServiceAccount
+    name: causeway-check-upgrade
+    namespace: {{ .Release.Namespace }}
 ---
 {{ include "causeway.hookJob" $hook }}
 {{- end }}
