@@ -279,7 +279,8 @@ func readCheck(settings federation.HealthCheckSettings, annotations map[string]s
 	for setting, value := range settings.All() {
 		*value = annotations[api.GroupName+"/"+setting]
 	}
-	if !settings.IsSet() {
+	// An empty protocol, as from a Helm value that was left out, is a mistake and no wish for no check.
+	if _, asked := annotations[api.GroupName+"/"+federation.HealthCheck{Primary: settings.Primary}.Name()]; !asked && !settings.IsSet() {
 		return h
 	}
 	h.check, h.port, h.fault = settings.Parse(ports)

@@ -73,10 +73,12 @@ func TestTheExportTellsTheResultOfItsHealthCheck(t *testing.T) {
 func TestAPrimaryCheckIsPublishedEvenIfItCannotBeRead(t *testing.T) {
 	f := newFake()
 	r := newDatabase(t, f)
-	r.annotate(map[string]string{api.AnnotationPrimaryCheck: "PostgreSQL"})
-	r.want(api.ConditionPrimaryCheckValid, metav1.ConditionFalse, api.ReasonInvalidAnnotation, "only after a login", "No promotion opens this cluster")
-	if !r.published().Properties.HasPrimaryCheck {
-		t.Error("a typo would let a standby open")
+	for protocol, says := range map[string]string{"PostgreSQL": "only after a login", "": "primary-check is not set"} {
+		r.annotate(map[string]string{api.AnnotationPrimaryCheck: protocol})
+		r.want(api.ConditionPrimaryCheckValid, metav1.ConditionFalse, api.ReasonInvalidAnnotation, says, "No promotion opens this cluster")
+		if !r.published().Properties.HasPrimaryCheck {
+			t.Errorf("the protocol %q would let a standby open", protocol)
+		}
 	}
 	r.annotate(map[string]string{api.AnnotationPrimaryCheck: "HTTP", api.AnnotationPrimaryCheck + "-port": "8008", api.AnnotationPrimaryCheck + "-path": "/primary"})
 	r.want(api.ConditionPrimaryCheckValid, metav1.ConditionTrue, api.ReasonHealthCheckConfigured, "HTTP GET /primary every 1s on the pods' port 8008")
