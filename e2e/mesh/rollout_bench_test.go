@@ -52,6 +52,9 @@ func TestBenchRollout(t *testing.T) {
 		t.Errorf("missed: %d statements are cut, want at most a tenth of the previous release's %d", current, previous)
 	}
 
+	noError(t, s.world.Clusters["eu-west"].Apply(t.Context(), "apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\n"+
+		"metadata: {name: orders-db, namespace: shop}\nspec: {targetRefs: [{name: orders-db}], regions: [us-east, us-west]}"))
+	s.kubectl(t, "eu-west", "-n", "shop", "wait", "routingpolicy/orders-db", "--for=condition=Published")
 	west := start("us-west")
 	drained := s.underPool(t, "drain", func() {
 		if out, err := s.ctl(t, "eu-west", strings.Fields("drain region us-east --ramp 5s --close-after 5s --wait --timeout 2m")...); err != nil {

@@ -18,7 +18,7 @@
 //  5. EndpointSlices that Causeway has written are never exported.
 //  6. A new export waits for the fence that a policy in its cluster asks for, unless that names this cluster.
 //  7. The engine learns of endpoints without any write to the API server or the store, and never behind one.
-//  8. Of the exports whose pods keep data, only one serves until a policy says otherwise.
+//  8. If an export shows a sign of data, only one serves until a policy says otherwise. No standby takes its place.
 package export
 
 import (
@@ -195,6 +195,9 @@ func (c *Controller) lead(ctx context.Context, name federation.ServiceName, expo
 		}
 	}
 	before := export.DeepCopy()
+	if err := c.forgetEarlierFederation(ctx, export); err != nil {
+		return ctrl.Result{}, err
+	}
 	stays, misplaced := residency(export.Annotations, c.engine.View())
 	tellCapacity(export, append(faults, misplaced...))
 	tellChecks(export, behind.checks, c.engine.View().Checks[name])

@@ -83,14 +83,14 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 	}
 	want.KeptLabels = keptLabels(view, &want)
 	var result ctrl.Result
-	var unread error
-	if stated.Storage, unread = c.findStorage(ctx, view, &want, &behind); unread != nil {
+	found, unread := c.findStorage(ctx, view, &want, export, service, behind.slices)
+	if unread != nil {
 		if result.RequeueAfter = finalizer.Retry; own(view, name) == nil {
 			condition.False(list, ready, pending, "waits until the operator knows whether the pods keep data, because another cluster exports the service too: "+unread.Error(), generation)
 			return result
 		}
 	}
-	standby := placeStandby(view, &want)
+	standby := placeStandby(view, &want, export, found)
 	if standby != "" {
 		condition.False(list, api.ConditionFenceInForce, api.ReasonAwaitingPolicy, standby, generation)
 	} else {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
-	"time"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -22,7 +21,6 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/runtime/finalizer"
 	"github.com/causeway-mesh/causeway/controllers/service/boundservice"
 	"github.com/causeway-mesh/causeway/controllers/service/isolation"
-	"github.com/causeway-mesh/causeway/controllers/service/storage"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/internal/audit"
@@ -41,8 +39,7 @@ func (c *Controller) withheld(ctx context.Context, view *reconcile.View, name fe
 // awaitedFence returns the policy for whose fence an export has to wait, or nil. The cluster that is named active does not
 // wait, because no fence is accepted before it exports. Nor does a published export, so a refused fence stops no service.
 func (c *Controller) awaitedFence(ctx context.Context, view *reconcile.View, name federation.ServiceName, export *mcs.ServiceExport) (*api.RoutingPolicy, error) {
-	// Only a published export has the condition Conflict. Unlike Ready, it outlasts a store that is unread or has lost its data.
-	if own(view, name) != nil || meta.FindStatusCondition(export.Status.Conditions, conflict) != nil || view.Fencing().HasFence(name) {
+	if own(view, name) != nil || wasPublished(export) || view.Fencing().HasFence(name) {
 		return nil, nil
 	}
 	policies, err := fencePolicies(ctx, c.client, name)
@@ -73,28 +70,6 @@ func fencePolicies(ctx context.Context, reader client.Reader, name federation.Se
 	})
 	slices.SortFunc(policies, func(a, b api.RoutingPolicy) int { return cmp.Compare(a.Name, b.Name) })
 	return policies, nil
-}
-
-// readPodsWithin bounds the wait for the API server, because the fence's statements are published behind it.
-const readPodsWithin = 2 * time.Second
-
-// findStorage says whether an export's pods keep data. It reads them only if another cluster exports the service too. While
-// they are unknown, the published answer stays.
-func (c *Controller) findStorage(ctx context.Context, view *reconcile.View, want *federation.Export, behind *backends) (_ federation.Storage, err error) {
-	var published federation.Storage
-	if have := own(view, want.Service); have != nil && have.Properties != nil {
-		published = have.Properties.Storage
-	}
-	if want.Headless || published == "" && !slices.ContainsFunc(view.Exports[want.Service], func(e federation.Export) bool { return e.Cluster != view.Self }) {
-		return "", nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, readPodsWithin)
-	defer cancel()
-	stored, _ := c.storages.Load(want.Service)
-	found, _ := stored.(storage.Finding)
-	found, err = storage.Find(ctx, c.uncached, behind.slices, found)
-	c.storages.Store(want.Service, found)
-	return cmp.Or(found.Storage, published), err
 }
 
 var errNotSynced = errors.New("the operator has not read the policy store yet")

@@ -3,6 +3,7 @@ package export
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
+	"sigs.k8s.io/yaml"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
@@ -166,4 +168,21 @@ func TestAFenceThatIsNotInForceStopsNoPublishedExport(t *testing.T) {
 	r.want(ready, metav1.ConditionFalse, failed)
 	f.err = nil
 	r.wantWaiting(false)
+}
+
+func TestAPublicationInAnEarlierFederationProvesNothing(t *testing.T) {
+	f := newFake()
+	r := newDatabase(t, f)
+	r.wantWaiting(false)
+	r.askFence("us-west", 1)
+
+	f.drop(r.name)
+	joined := &api.MeshFederation{}
+	sample, err := os.ReadFile("../../../config/samples/meshfederation-us-east.yaml")
+	if err = errors.Join(err, yaml.Unmarshal(sample, joined)); err != nil {
+		t.Fatal(err)
+	}
+	controllertest.Create(t, kube, joined)
+	defer controllertest.Delete(t, kube, joined)
+	r.wantWaiting(true)
 }

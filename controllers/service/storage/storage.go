@@ -1,6 +1,10 @@
-// Package storage finds out whether the pods behind a Service keep data in a volume claim.
+// Package storage looks for signs that an exported service keeps data: in its pods' volumes, its ports, its checks and its endpoints.
 //
 // It leaves what follows from that to controllers/service/export and controllers/setup/upgrade. Any goroutine may call it.
+//
+// Invariants:
+//  1. A writable volume is a sign unless its kind or its path is known to hold no data.
+//  2. An export has no sign only once a pod of each of its workloads has been read.
 package storage
 
 import (
@@ -20,67 +24,87 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=pods,verbs=list
 
-// maxWorkloads bounds the pods that are read for one Service.
-const maxWorkloads = 8
-
-// Finding is what some pods of a Service have shown. The zero value is that nothing is known.
-type Finding struct {
-	federation.Storage
-	// read has the result for each pod that was read, by its name and UID. A pod's volumes never change.
-	read map[string]federation.Storage
+// Export is what is looked at.
+type Export struct {
+	// Annotations are the ServiceExport's.
+	Annotations map[string]string
+	Service     *corev1.Service
+	// Slices have the export's endpoints, which may be another Service's.
+	Slices []discoveryv1.EndpointSlice
 }
 
-// Find reads one pod of each workload behind a Service's slices, unless last has read it. The Storage is unknown while the
-// slices list no pod that exists.
-func Find(ctx context.Context, kube client.Reader, list []discoveryv1.EndpointSlice, last Finding) (Finding, error) {
-	out := Finding{read: map[string]federation.Storage{}}
+// Finding is what an export has shown. The zero value is that nothing is known.
+type Finding struct {
+	federation.Storage
+	// Sign is a clause that names the sign of data, such as "port 5432 is a database's or a broker's".
+	Sign string
+	// Vacant says that this or an earlier search has found no endpoint.
+	Vacant bool
+	// volumes has the volume with data, or "", of each pod that was read, by its name and UID. A pod's volumes never change.
+	volumes map[string]string
+}
+
+// Find returns the first sign of data. It reads one pod of each workload, unless last has read it, for as long as ctx allows.
+// After an error the Storage is unknown, and a search that is given the Finding goes on where this one has stopped.
+func Find(ctx context.Context, kube client.Reader, export Export, last Finding) (Finding, error) {
+	out := Finding{Vacant: last.Vacant, volumes: map[string]string{}}
+	workloads, external := workloadsOf(export.Slices, last)
+	out.Vacant = out.Vacant || len(workloads) == 0 && !external
+	if out.Sign = cmp.Or(checkSign(export.Annotations), portSign(export, external)); out.Sign != "" {
+		out.Storage = federation.StorageClaims
+		return out, nil
+	}
+	for _, ref := range workloads {
+		if volume, read := last.volumes[keyOf(ref)]; read {
+			out.volumes[keyOf(ref)] = volume
+		}
+	}
+	for _, ref := range workloads {
+		volume, read := out.volumes[keyOf(ref)]
+		if !read {
+			var pods corev1.PodList // the operator may list pods, but not get them
+			if err := kube.List(ctx, &pods, client.InNamespace(export.Service.Namespace), client.MatchingFields{"metadata.name": ref.Name}); err != nil {
+				return out, fmt.Errorf("reading pod %s: %w", ref.Name, err)
+			}
+			if len(pods.Items) == 0 {
+				continue
+			}
+			volume = dataVolume(&pods.Items[0].Spec)
+			out.volumes[keyOf(ref)] = volume
+		}
+		if volume != "" {
+			out.Storage, out.Sign = federation.StorageClaims, "a pod writes to the volume "+volume
+			return out, nil
+		}
+	}
+	if external || len(out.volumes) > 0 {
+		out.Storage = federation.StorageNone
+	}
+	return out, nil
+}
+
+// workloadsOf returns one pod of each workload, by name, and prefers one that has been read. external says that some endpoint
+// is no pod of the namespace.
+func workloadsOf(list []discoveryv1.EndpointSlice, last Finding) (pods []*corev1.ObjectReference, external bool) {
 	workloads := map[string]*corev1.ObjectReference{}
 	for i := range list {
 		for _, e := range list[i].Endpoints {
 			ref := e.TargetRef
 			if ref == nil || ref.Kind != "Pod" || ref.Namespace != "" && ref.Namespace != list[i].Namespace {
-				out.Storage = federation.StorageNone
+				external = true
 				continue
 			}
 			// The pods of a StatefulSet or a ReplicaSet differ only in the last part of their names.
-			if workload := cmp.Or(ref.Name[:strings.LastIndexByte(ref.Name, '-')+1], ref.Name); workloads[workload] == nil || last.read[keyOf(ref)] != "" {
+			workload := cmp.Or(ref.Name[:strings.LastIndexByte(ref.Name, '-')+1], ref.Name)
+			if _, read := last.volumes[keyOf(ref)]; read || workloads[workload] == nil {
 				workloads[workload] = ref
 			}
 		}
 	}
-	for _, workload := range slices.Sorted(maps.Keys(workloads))[:min(len(workloads), maxWorkloads)] {
-		ref := workloads[workload]
-		found := last.read[keyOf(ref)]
-		if found == "" {
-			var pods corev1.PodList // the operator may list pods, but not get them
-			if err := kube.List(ctx, &pods, client.InNamespace(list[0].Namespace), client.MatchingFields{"metadata.name": ref.Name}); err != nil {
-				return last, fmt.Errorf("reading pod %s: %w", ref.Name, err)
-			}
-			if len(pods.Items) == 0 {
-				continue
-			}
-			found = storageOf(&pods.Items[0].Spec)
-		}
-		if out.read[keyOf(ref)] = found; out.Storage != federation.StorageClaims {
-			out.Storage = found
-		}
+	for _, workload := range slices.Sorted(maps.Keys(workloads)) {
+		pods = append(pods, workloads[workload])
 	}
-	return out, nil
+	return pods, external
 }
 
 func keyOf(pod *corev1.ObjectReference) string { return pod.Name + "/" + string(pod.UID) }
-
-func storageOf(pod *corev1.PodSpec) federation.Storage {
-	writable := func(name string) bool {
-		return slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool {
-			return v.Name == name && v.PersistentVolumeClaim != nil && !v.PersistentVolumeClaim.ReadOnly
-		})
-	}
-	for _, c := range slices.Concat(pod.Containers, pod.InitContainers) {
-		if slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return !m.ReadOnly && writable(m.Name) }) ||
-			slices.ContainsFunc(c.VolumeDevices, func(d corev1.VolumeDevice) bool { return writable(d.Name) }) {
-			return federation.StorageClaims
-		}
-	}
-	return federation.StorageNone
-}

@@ -81,6 +81,9 @@ func UrgentExport(was, is *federation.Export, policies []*federation.Policy) boo
 		}
 		return false
 	}
+	if was.Properties != nil && (is.IsStandby() && !was.IsStandby() || federation.HasData([]federation.Export{*is}) && !federation.HasData([]federation.Export{*was})) {
+		return true // two copies of the data serve until this is published
+	}
 	return slices.ContainsFunc(policies, func(p *federation.Policy) bool {
 		return p.ID.Namespace == is.Service.Namespace && (affected(p.PolicyVersion) || slices.ContainsFunc(p.History, affected))
 	})
