@@ -17,7 +17,7 @@ type HTTPPolicy struct {
 	// PerTryTimeout bounds each try, from the end of the request to the head of its response. 0 leaves
 	// that to the gateway's --http-response-timeout.
 	PerTryTimeout time.Duration `setting:"http.perTryTimeout"`
-	// Retries is nil for DefaultHTTPRetries.
+	// Retries is nil for DefaultHTTPRetries. Only retries that are set take a read away from the cluster that gets the writes.
 	Retries *HTTPRetries `setting:"http.retries"`
 	// Reads is nil if only safe methods read.
 	Reads   *HTTPReads  `json:",omitempty" setting:"http.reads"`
@@ -66,7 +66,7 @@ func (r HTTPRetries) equal(o HTTPRetries) bool {
 }
 
 // Canonical returns the one form of all policies that ask the same: codes are sorted and
-// distinct, no codes are nil, and default retries are nil.
+// distinct, and no codes are nil.
 func (p HTTPPolicy) Canonical() HTTPPolicy {
 	if p.Reads = ReadsOf(p.Reads.All()); p.Retries == nil {
 		return p
@@ -74,9 +74,6 @@ func (p HTTPPolicy) Canonical() HTTPPolicy {
 	retries := *p.Retries
 	retries.Codes = slices.Compact(slices.Sorted(slices.Values(retries.Codes)))
 	p.Retries = &retries
-	if retries.equal(DefaultHTTPRetries()) {
-		p.Retries = nil
-	}
 	return p
 }
 

@@ -52,10 +52,10 @@ func TestEachHTTPFieldMakesOtherRulesAndOtherWords(t *testing.T) {
 	}
 }
 
-func TestDefaultRetriesWrittenOutAreTheSameRules(t *testing.T) {
+func TestDefaultRetriesWrittenOutAreASetting(t *testing.T) {
 	rules := federation.Rules{HTTP: retrying(2, 0, 504, 502, 503, 502)}
-	if !rules.SameRules(federation.Rules{}) || len(rules.Words()) > 0 {
-		t.Errorf("they differ from no rules: %q", rules.Words())
+	if rules.SameRules(federation.Rules{}) || !rules.SameRules(federation.Rules{HTTP: retrying(2, 0, 502, 503, 504)}) {
+		t.Errorf("they are read as %q", rules.Words())
 	}
 	if rules.HTTP.Retries.Codes[0] != 504 {
 		t.Error("comparing changed the shared codes")

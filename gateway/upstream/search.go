@@ -266,6 +266,9 @@ func (s *Search) CallAt(c federation.ClusterName) resilience.Call {
 	return call
 }
 
+// HasWrites says whether a cluster gets writes to the route's port.
+func (s *Search) HasWrites(c federation.ClusterName) bool { return s.target(c).HasWrites() }
+
 // target is the route's pod if it has one, else the cluster.
 func (s *Search) target(c federation.ClusterName) *resilience.Target {
 	r := &s.Route

@@ -56,7 +56,7 @@ func TestADefaultThatIsWrittenOrResetIsNotInherited(t *testing.T) {
 		"onPartition":  {OnPartition: api.PartitionDemote},
 		"mode":         {Mode: "Automatic"},
 		"failback":     {Failback: &api.Failback{Mode: api.FailbackAutomatic}},
-		"http.retries": {HTTP: &api.HTTPRules{Retries: &api.HTTPRetries{Attempts: new(int32(2))}}},
+		"http.retries": {Reset: []string{"http.retries"}},
 		"http.reads":   {HTTP: &api.HTTPRules{Reads: &[]api.HTTPRead{}}},
 	} {
 		want := inherited

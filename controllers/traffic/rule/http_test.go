@@ -16,7 +16,7 @@ func TestRetriesGetDefaultsOnlyForWhatIsLeftOut(t *testing.T) {
 	defaultCodes := federation.DefaultHTTPRetries().Codes
 	for http, want := range map[string]federation.HTTPPolicy{
 		`{}`:                                    {},
-		`{"retries":{}}`:                        {},
+		`{"retries":{}}`:                        {Retries: &federation.HTTPRetries{Attempts: 2, Codes: defaultCodes}},
 		`{"timeout":"3s","perTryTimeout":"1s"}`: {Timeout: 3 * time.Second, PerTryTimeout: time.Second},
 		`{"retries":{"attempts":0}}`:            {Retries: &federation.HTTPRetries{Codes: defaultCodes}},
 		`{"retries":{"codes":[]}}`:              {Retries: &federation.HTTPRetries{Attempts: 2}},

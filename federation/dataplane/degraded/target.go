@@ -3,6 +3,7 @@ package degraded
 import (
 	"cmp"
 	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/dataplane/degraded/internal/sample"
@@ -115,6 +116,13 @@ func (t *Target) Differs() bool {
 
 func (t *Target) degraded() bool {
 	return t.refusals.degraded() || t.classes[0].degraded() || t.classes[1].degraded()
+}
+
+// HasWrites says whether the group has had writes, and this target is where they go. It is false for a target that calls are
+// leaving, and for one that may get a call only to be compared with a suspected one.
+func (t *Target) HasWrites() bool {
+	suspected := func(o *Target) bool { return o.State() == Suspected }
+	return t.group.written && !t.degraded() && (suspected(t) || !slices.ContainsFunc(t.group.targets, suspected))
 }
 
 // Holds counts the times that the target or a class of its calls was left, or held again after a trial.

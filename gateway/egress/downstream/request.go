@@ -170,6 +170,11 @@ func (r *request) Failed(cand balance.Candidate, err error) (denied, late bool) 
 	return r.search.Failed(cand, err)
 }
 
+// KeepsReads implements forward.Targets. A policy that sets retries says that any copy may answer a read.
+func (r *request) KeepsReads(c federation.ClusterName) bool {
+	return r.search.Route.HTTP.Retries == nil && r.search.HasWrites(c)
+}
+
 // Exhausted implements forward.Targets.
 func (r *request) Exhausted(last error) error { return r.search.Exhausted(last) }
 

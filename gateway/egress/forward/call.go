@@ -49,6 +49,7 @@ type Call struct {
 
 	sent     []federation.ClusterName // of each failed try that a pod may have seen
 	home     federation.ClusterName   // the only cluster that a write may go to, once a pod there may have seen it
+	keptIn   federation.ClusterName   // the only cluster that a read may go to, for as long as it accepts the read
 	another  bool                     // the last try's cluster has another pod
 	failures []failure
 	broken   int                    // the tries whose connection to a pod has broken
@@ -124,7 +125,7 @@ func (r *Round) Try(ctx context.Context, cand balance.Candidate) bool {
 	if c.over(ctx) {
 		return false
 	}
-	if c.home != "" && cand.Cluster != c.home {
+	if only := cmp.Or(c.home, c.keptIn); only != "" && cand.Cluster != only {
 		return true
 	}
 	if slices.Contains(c.sent[r.sends:], cand.Cluster) { // its other gateways lead to the same pods
@@ -159,6 +160,9 @@ func (c *Call) try(ctx context.Context, cand balance.Candidate, times time.Durat
 		case t == nil && tunnel.AskAgain(err) && !c.over(ctx):
 			continue
 		case t == nil:
+			if !Spent(err) { // a write would go on to the next cluster too
+				c.keptIn = ""
+			}
 			return nil, c.mayGoOn(err), err
 		case err == nil:
 			return c.judge(t)

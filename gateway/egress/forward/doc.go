@@ -8,7 +8,7 @@
 //
 // Invariants:
 //  1. A request that a pod may have seen is sent again only if it is idempotent or a declared read, and whole in memory.
-//     A write then stays in that pod's cluster.
+//     A write then stays in that pod's cluster. So does a read that the pod has failed, if Targets keeps it with the writes.
 //  2. At most one try is open at a time.
 //  3. Every try after a pod's failure is paid for by one retry budget, whichever cluster it goes to.
 //  4. A request that has broken two connections to pods is not sent again.

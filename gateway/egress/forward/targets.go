@@ -23,6 +23,9 @@ type Targets interface {
 	// Failed takes the end of a candidate's tries. denied says that access rules refuse the client there, and
 	// late that the candidate may accept in another round.
 	Failed(balance.Candidate, error) (denied, late bool)
+	// KeepsReads says whether a read that a pod of the cluster has failed must be retried there, because another cluster's
+	// answer might lack what the client has written.
+	KeepsReads(federation.ClusterName) bool
 	// Exhausted is the error of a round in which no target has answered. last is nil if none was tried.
 	Exhausted(last error) error
 }

@@ -22,7 +22,9 @@ func (c *Call) close(t *Try) {
 		c.broken++
 	}
 	if c.failedAt == "" && t.Result().Outcome == httpproxy.Failed && !CutOff(t.Stream) && !t.PodDied() {
-		c.failedAt = t.Cluster
+		if c.failedAt = t.Cluster; c.Targets.KeepsReads(t.Cluster) {
+			c.keptIn = t.Cluster
+		}
 	}
 	c.Targets.Release()
 }

@@ -132,6 +132,13 @@ func (t *Target) Diverts() bool {
 	return t.health.State() != degraded.Trusted
 }
 
+// HasWrites is degraded.Target.HasWrites.
+func (t *Target) HasWrites() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.health.HasWrites()
+}
+
 // Returning is degraded.Target.Returning.
 func (t *Target) Returning() {
 	t.mu.Lock()
