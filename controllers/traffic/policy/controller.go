@@ -262,7 +262,7 @@ func (c *Controller) objection(view *reconcile.View, policy *api.RoutingPolicy, 
 	if reason, fault = refuseClusters(view, want); fault != "" {
 		return reason, fault
 	}
-	if fault = unfencedCallers(view, want); fault != "" {
+	if fault = unfencedCallers(view, policy, want); fault != "" {
 		return api.ReasonNotPromoted, fault + api.NotPromotedRemedy
 	}
 	return c.dialStandby(view, policy, want)
