@@ -27,7 +27,8 @@ command to watch it again.
 
 While the old cluster is still serving, the new cluster's gateways run a preflight check:
 they run the export's health check or, if it has none, connect to its pods. If the new
-cluster fails that check and the old one passes it, the promotion is refused.
+cluster fails that check and the old one passes it, the promotion is refused. It is
+also refused while a Service leads the old cluster's clients to its pods past the gateways.
 
 If the export has a primary check, the new cluster starts serving only when a pod passes
 it, so promote the database while the command waits. If the export has no primary check,
@@ -58,6 +59,7 @@ a copy. A promotion needs a working policy store.`,
 	p.BoolVar(&r.Pause, "pause", false, "stop after the old cluster has stopped serving, before the new one starts")
 	p.BoolVar(&r.Adopt, "adopt", false, "move the policy to this cluster, although the cluster that published it is not known to be down")
 	p.BoolVar(&r.SkipDial, "skip-dial", false, "promote even if the pods of the new cluster do not answer or fail their health check, or if services that would move there with this one fail their preflight check")
+	p.BoolVar(&r.AllowUnbound, "allow-unbound", false, "promote although the old cluster's exported Service is not bound, because no client there uses its cluster-local name")
 	p.DurationVar(&timeout, "timeout", timeout, "time limit for the whole command")
 	return cmd
 }
@@ -73,8 +75,8 @@ or loses spec.active, so that an accidental deletion, such as a GitOps prune, ca
 an old primary serve again. This command lifts that fence. Before you run it, unexport
 the service from every cluster that must not serve it.
 
-If the active cluster's pods mount a writable volume claim, no other copy of the data
-serves afterwards, unless a RoutingPolicy says where calls go. See
+If an export shows a sign of data, such as a writable volume or a database's port, only
+the active cluster serves afterwards, unless a RoutingPolicy says where calls go. See
 docs/reference/active.md.
 
 The command refuses while a RoutingPolicy still sets spec.active for the service. Set

@@ -92,7 +92,7 @@ func awaitPassing(t *testing.T, cluster, export string) {
 
 func fence(t *testing.T, name, active string) {
 	t.Helper()
-	shop(t).apply(lost, fmt.Sprintf("apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: %[1]s}\n"+
+	shop(t).apply(lost, fmt.Sprintf("apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: %[1]s, annotations: {federation.causeway.dev/allow-unbound: 'true'}}\n"+
 		"spec: {targetRefs: [{name: %[1]s}], active: {cluster: %[2]s, lease: 10s}}", name, active))
 	shop(t).kubectl(lost, "wait", "routingpolicy/"+name, "--for=jsonpath={.status.active.phase}=Open", "--timeout=60s", "--request-timeout=0")
 }

@@ -120,7 +120,7 @@ func promoteUnderSlowWrites(t *testing.T) {
 		shop(t).export(cluster, "db", "selector: {app: db}, ports: [{port: 80, targetPort: http}]")
 	}
 	shop(t).awaitImport(consumer, "db")
-	shop(t).apply(lost, "apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: db}\n"+
+	shop(t).apply(lost, "apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: db, annotations: {federation.causeway.dev/allow-unbound: 'true'}}\n"+
 		"spec: {targetRefs: [{name: db}], active: {cluster: "+lost+", promotion: 1, lease: 15s}}")
 	shop(t).kubectl(lost, "wait", "routingpolicy", "db", "--for=jsonpath={.status.active.phase}=Open", "--timeout=90s", "--request-timeout=0")
 	calls := callsTo(t, consumer, "db-calls", importAddress(t, "db"))

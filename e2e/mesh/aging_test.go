@@ -153,7 +153,7 @@ func (a *aging) shopManifest(cluster string) string {
 
 // agingPolicy is a RoutingPolicy under which traffic returns within seconds.
 func agingPolicy(name, spec string) string {
-	return fmt.Sprintf("apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: %s, namespace: shop}\nspec: {spill: {dwell: 1s, ramp: 1s}, %s}", name, spec)
+	return fmt.Sprintf("apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: %s, namespace: shop, %s}\nspec: {spill: {dwell: 1s, ramp: 1s}, %s}", name, allowUnbound, spec)
 }
 
 // run runs causewayctl, which must succeed.

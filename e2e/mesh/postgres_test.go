@@ -30,7 +30,7 @@ func newDatabase(t *testing.T, rules string) *database {
 	noError(t, err)
 	d.standby = d.startPostgres(t, "us-west", d.primary)
 	d.manifest = "apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\n" +
-		"metadata: {name: orders-db, namespace: shop}\nspec: {targetRefs: [{name: orders-db}], " + rules + "}"
+		"metadata: {name: orders-db, namespace: shop, " + allowUnbound + "}\nspec: {targetRefs: [{name: orders-db}], " + rules + "}"
 	noError(t, d.primary.cluster.Apply(t.Context(), d.manifest))
 	d.kubectl(t, "us-east", "-n", "shop", "wait", "routingpolicy/orders-db", "--for=condition=Accepted")
 	d.writers = d.startWriters(t)
@@ -47,7 +47,7 @@ func newFencedDatabase(t *testing.T, fields string) *database {
 
 func (s *scene) promote(t *testing.T, from, args string) {
 	t.Helper()
-	out, err := s.ctl(t, from, strings.Fields("promote --timeout 2m "+args)...)
+	out, err := s.ctl(t, from, strings.Fields("promote --allow-unbound --timeout 2m "+args)...)
 	if t.Logf("$ causewayctl promote %s\n%s", args, out); err != nil {
 		t.Fatal(err)
 	}

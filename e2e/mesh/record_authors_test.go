@@ -24,7 +24,7 @@ const recordedAbsentee = "eu-west"
 const recordedPolicy = `---
 apiVersion: federation.causeway.dev/v1alpha1
 kind: RoutingPolicy
-metadata: {namespace: %s, name: %s}
+metadata: {namespace: %s, name: %s, ` + allowUnbound + `}
 spec: {targetRefs: [{name: %s}], %s}
 `
 

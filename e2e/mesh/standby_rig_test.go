@@ -140,9 +140,13 @@ func (s *scene) exportNamedWeb(t *testing.T, namespace, name string, number int,
 	return w
 }
 
+// allowUnbound is metadata of a RoutingPolicy whose clients call the import, and never the exported Service.
+const allowUnbound = "annotations: {" + api.AnnotationAllowUnbound + ": 'true'}"
+
 func (w *webService) setPolicy(t *testing.T, rules string) {
 	t.Helper()
-	const policy = "{apiVersion: %s, kind: RoutingPolicy, metadata: {name: %s, namespace: shop}, spec: {%stargetRefs: [{name: %[2]s}], spill: {ramp: 1s, dwell: 1s}}}"
+	const policy = "{apiVersion: %s, kind: RoutingPolicy, metadata: {name: %s, namespace: shop, " + allowUnbound + "}, " +
+		"spec: {%stargetRefs: [{name: %[2]s}], spill: {ramp: 1s, dwell: 1s}}}"
 	w.apply(t, "eu-west", "---\n"+fmt.Sprintf(policy, api.GroupVersion, w.name, rules))
 }
 

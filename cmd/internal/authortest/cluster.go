@@ -52,6 +52,8 @@ type Cluster struct {
 	Primary atomic.Pointer[table.PrimaryResult]
 	// Direct says that callers may hold connections past its gateway.
 	Direct atomic.Bool
+	// Unbound says that its exported Service leads to its pods past its gateway.
+	Unbound atomic.Bool
 
 	world  *World
 	table  atomic.Pointer[table.Table]
@@ -157,7 +159,7 @@ func (c *Cluster) report() {
 }
 
 func (c *Cluster) export(ctx context.Context, view *reconcile.View) {
-	properties := &federation.ServiceProperties{HasPrimaryCheck: c.Primary.Load() != nil, Standby: c.Standby.Load()}
+	properties := &federation.ServiceProperties{HasPrimaryCheck: c.Primary.Load() != nil, Standby: c.Standby.Load(), UnboundBypass: c.Unbound.Load()}
 	if c.Claims.Load() {
 		properties.Storage = federation.StorageClaims
 	}

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -43,6 +44,8 @@ type Request struct {
 	Adopt bool
 	// SkipDial promotes although To does not answer, or fails its health check.
 	SkipDial bool
+	// AllowUnbound promotes although the old cluster's exported Service leads to its pods past the gateways.
+	AllowUnbound bool
 }
 
 type promotion struct {
@@ -156,6 +159,13 @@ func (p *promotion) mark() string { return fmt.Sprintf("%d=%s", p.number, p.To) 
 // ask writes the promotion into a policy.
 func (p *promotion) ask(policy *api.RoutingPolicy) {
 	metav1.SetMetaDataAnnotation(&policy.ObjectMeta, api.AnnotationPromoted, p.mark())
+	switch {
+	case policy.Annotations[api.AnnotationAllowUnbound] == "true": // the manifest's statement holds for every promotion
+	case p.AllowUnbound:
+		policy.Annotations[api.AnnotationAllowUnbound] = strconv.Itoa(int(p.number))
+	default:
+		delete(policy.Annotations, api.AnnotationAllowUnbound)
+	}
 	a := policy.Spec.Active
 	a.Cluster, a.Paused, a.Promotion, a.SkipDial = api.ClusterName(p.To), p.Pause, p.number, p.SkipDial
 }

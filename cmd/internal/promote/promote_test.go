@@ -316,6 +316,21 @@ func TestAPlannedPromotionWaitsForCallersFromBeforeTheBinding(t *testing.T) {
 	w.promote(w.Europe, promote.Request{To: "us-west"})
 }
 
+func TestAPlannedPromotionDoesNotLeaveClientsAtAnUnboundService(t *testing.T) {
+	w := fenced(t, counted)
+	w.East.Unbound.Store(true)
+	w.West.Unbound.Store(true)
+	for _, c := range []*authortest.Cluster{w.East, w.West} {
+		w.awaitExport(c, func(p *federation.ServiceProperties) bool { return p.UnboundBypass })
+	}
+	w.refuses(w.Europe, promote.Request{To: "us-west", SkipDial: true}, "--always")
+	w.AwaitServing(w.East)
+	w.promote(w.Europe, promote.Request{To: "us-west", AllowUnbound: true})
+
+	t.Log("The flag holds for one promotion.")
+	w.refuses(w.Europe, promote.Request{To: "us-east"}, "callers in us-west")
+}
+
 func TestNoFenceIsLiftedWhileAStaleCopyWouldServe(t *testing.T) {
 	w := fenced(t, counted)
 	w.East.Claims.Store(true)

@@ -20,7 +20,7 @@ resources:
     labels: [health-path]
   - {group: "", version: v1, resource: services, annotations: [import, name-gateways], labels: [gateway-instance, gateway-ports]}
   - {group: federation.causeway.dev, version: v1alpha1, resource: meshfederations, annotations: [found, allow-uninstall, skip-validation], labels: []}
-  - {group: federation.causeway.dev, version: v1alpha1, resource: routingpolicies, annotations: [rollout-hold, rollout-undo, holds-request, reset, skip-validation], labels: []}
+  - {group: federation.causeway.dev, version: v1alpha1, resource: routingpolicies, annotations: [allow-unbound, rollout-hold, rollout-undo, holds-request, reset, skip-validation], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: failoverdrills, annotations: [drill-run, drill-abort], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: accesspolicies, annotations: [], labels: []}
   - {group: federation.causeway.dev, version: v1alpha1, resource: drains, annotations: [ended-by], labels: []}

@@ -3,6 +3,7 @@ package policy
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -64,23 +65,37 @@ func tellBypasses(view *reconcile.View, policy *api.RoutingPolicy) {
 }
 
 // unfencedCallers says why a planned promotion must not leave a cluster: its callers would go on writing to the old primary. "" if none would.
-func unfencedCallers(view *reconcile.View, want *federation.Policy) string {
+func unfencedCallers(view *reconcile.View, policy *api.RoutingPolicy, want *federation.Policy) string {
 	for port, from := range view.Fencing().ClosedBy(want) {
 		if view.Fencing().InEmergency(from, port) {
 			continue
 		}
 		for _, x := range view.Exports[port.Service] {
-			if x.Cluster != from || x.Properties == nil || len(x.Properties.BoundBypasses) == 0 {
+			if x.Cluster != from || x.Properties == nil {
 				continue
 			}
-			remedy := "run `causewayctl check`, which names the remedy"
-			if derived := serviceimport.DerivedName(port.Service); slices.Equal(x.Properties.BoundBypasses, []string{derived}) {
+			var remedy string
+			switch derived, bound := serviceimport.DerivedName(port.Service), x.Properties.BoundBypasses; {
+			case slices.Equal(bound, []string{derived}):
 				remedy = boundservice.EndDirect(port.Service.Namespace, derived)
+			case len(bound) > 0:
+				remedy = "run `causewayctl check`, which names the remedy"
+			case x.Properties.UnboundBypass && !allowsUnbound(policy):
+				remedy = fmt.Sprintf("run `causewayctl bind %s --always`, and restart the callers. If all of them use the name in clusterset.local, "+
+					"promote with --allow-unbound, or give the policy the annotation `%s: \"true\"`", port.Service, api.AnnotationAllowUnbound)
+			default:
+				continue
 			}
 			return fmt.Sprintf("callers in %s may reach the pods of %s past the gateways, and would go on writing to them. In that cluster, %s", from, port.Service, remedy)
 		}
 	}
 	return ""
+}
+
+// allowsUnbound says whether the owner has stated that no client uses an unbound Service, for good or for the spec's promotion.
+func allowsUnbound(policy *api.RoutingPolicy) bool {
+	stated := policy.Annotations[api.AnnotationAllowUnbound]
+	return stated == "true" || policy.Spec.Active != nil && stated == strconv.Itoa(int(policy.Spec.Active.Promotion))
 }
 
 func firstFew(names []string) string { return federation.Abridge(names, ", ", federation.MaxBypasses) }
