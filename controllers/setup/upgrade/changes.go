@@ -24,6 +24,7 @@ type Changes []Change
 // entries each find one kind of change.
 var entries = []func(context.Context, *cluster) (Changes, error){
 	renamedImages,
+	changedExports,
 }
 
 // Find lists what the upgrade will change in a cluster. It is empty once the cluster has left the latest release.
