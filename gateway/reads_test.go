@@ -24,8 +24,8 @@ import (
 	"github.com/causeway-mesh/causeway/gateway"
 )
 
-// declaredReads leaves out EmptyCall, which stands for a write.
-var declaredReads = federation.HTTPPolicy{Reads: federation.ReadsOf([]federation.HTTPRead{
+// declaredReads leaves out EmptyCall, which stands for a write. It sets retries, so that any cluster may answer a read.
+var declaredReads = federation.HTTPPolicy{Retries: new(federation.DefaultHTTPRetries()), Reads: federation.ReadsOf([]federation.HTTPRead{
 	{Service: "grpc.testing.TestService", Method: "UnaryCall"}, {Service: "grpc.testing.TestService", Method: "StreamingOutputCall"},
 	{Service: "grpc.testing.TestService", Method: "FullDuplexCall"}, {Path: "/search", Prefix: true},
 })}
