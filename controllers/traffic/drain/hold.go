@@ -63,7 +63,9 @@ func (c *Controller) hold(ctx context.Context, view *reconcile.View, drain *api.
 	case drain.Status.EndedAt != nil:
 		return ctrl.Result{}
 	case !view.Configured || view.Self == "" || !view.StoreSynced:
-		condition.Unknown(&drain.Status.Conditions, api.ConditionActive, api.ReasonPending, "waits until this cluster has read the policy store: "+view.Store.Message, drain.Generation)
+		if !refused(drain) { // the condition is the only record of a refusal
+			condition.Unknown(&drain.Status.Conditions, api.ConditionActive, api.ReasonPending, "waits until this cluster has read the policy store: "+view.Store.Message, drain.Generation)
+		}
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	case condition.Because(drain.Status.Conditions, api.ConditionActive, api.ReasonSuperseded): // noted first: the revocation goes with the value
 		revocation, _ := view.Charter.Revokes(d.ID, 0)

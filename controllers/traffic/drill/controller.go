@@ -129,6 +129,9 @@ func (c *Controller) ask(ctx context.Context, view *reconcile.View, drill *api.F
 	}
 	again := ctrl.Result{RequeueAfter: next}
 	if !view.Configured || !view.StoreSynced {
+		if refused(drill) { // the condition is the only record of a refusal
+			return ctrl.Result{RequeueAfter: finalizer.Retry}
+		}
 		condition.Unknown(&status.Conditions, api.ConditionAccepted, api.ReasonPending, "waits until this cluster has read the federation's policy store", generation)
 		condition.False(&status.Conditions, api.ConditionPublished, api.ReasonStoreUnreachable, "waits until this cluster has read the federation's policy store", generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
