@@ -71,6 +71,8 @@ type Local struct {
 	Access *AccessPolicies
 	// HTTPRules is nil where no controller provides routes.
 	HTTPRules *HTTPRules
+	// Residency is nil where no controller provides the rules.
+	Residency *LocalResidency
 	// Holds is nil where no controller keeps them.
 	Holds *KeptHolds
 	// Unaccepted are the RoutingPolicies that have a mistake, by namespace and name.

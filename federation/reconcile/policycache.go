@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"reflect"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -17,6 +19,9 @@ type policyCache struct {
 	Holdings
 	spec   *Spec
 	stored *policystore.State
+	local  *LocalResidency
+	// unpublished are the rules of local that the store lacks. routed are Followed and then those.
+	unpublished, routed []*federation.Policy
 	// confirmed is when the store last confirmed that they are current.
 	confirmed time.Duration
 }
@@ -26,11 +31,17 @@ func (c *policyCache) update(r *round) {
 		*c = policyCache{}
 		return
 	}
-	if c.spec != r.Spec || c.stored != r.stored {
+	if c.spec != r.Spec || c.stored != r.stored || c.local != r.Local.Residency {
 		admitted := *r.stored
 		admitted.Policies = r.Spec.admitted(admitted.Policies)
 		c.Holdings = c.Next(admitted, federation.Member{Name: r.self, Region: r.Spec.Region})
-		c.spec, c.stored = r.Spec, r.stored
+		c.spec, c.stored, c.local = r.Spec, r.stored, r.Local.Residency
+		if now := c.local.unpublished(r.self, c.Followed, r.stored.Exports); !reflect.DeepEqual(now, c.unpublished) { // the router compares pointers
+			c.unpublished = now
+		}
+		if c.routed = c.Followed; len(c.unpublished) > 0 {
+			c.routed = slices.Concat(c.Followed, c.unpublished)
+		}
 	}
 	client := r.Store.Client
 	if at := r.now - client.Age; (client.Synced || client.Age > 0) && (at-c.confirmed).Abs() >= confirmStep {

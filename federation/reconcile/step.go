@@ -116,7 +116,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	if s.updateHolds(r, paths) { // they need the decisions, and no table may go out without them
 		decisions = s.degraded.update(r, s.routes.decide(r, s.routingInputs(r, offer, drains), routing.News{}))
 	}
-	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && !s.holds.awaited && s.rulesWait.over(r, &s.fences) {
+	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && !s.holds.awaited && !in.Local.Residency.pending(in.Epoch) && s.rulesWait.over(r, &s.fences) {
 		out.Table = s.routes.nextTable(r, s.access.rules, offer, &s.fences, &s.degraded.evidence)
 		out.Confirmed = s.fences.published(r, s.routes.table.Version)
 	} else {
@@ -142,7 +142,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 func (s *State) routingInputs(r *round, offer *offer, drains []HeldDrain) routing.Inputs {
 	return routing.Inputs{
 		Self: r.self, Federation: r.Spec.Federation,
-		Members: r.stored.Members, Exports: r.stored.Exports, Policies: s.policies.Followed, PolicyAge: s.policies.age(r.now),
+		Members: r.stored.Members, Exports: r.stored.Exports, Policies: s.policies.routed, PolicyAge: s.policies.age(r.now),
 		Health: s.health.records, Read: s.health.read, Verdicts: s.verdictsAt(r.now), Relays: s.relays,
 		Egress: r.Local.Egress, PodEgress: r.Local.PodEgress, Served: offer.ports,
 		Drains: inForceDrains(drains), Holds: s.holds.current, Locations: r.Spec.attested(r.stored.Members), Bundles: r.Spec.Bundles,
@@ -174,7 +174,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	s.exporter.zones.current.show(v.Gateways)
 	v.Self, v.NoAuthor, v.Locations = r.self, !r.Spec.MayAuthor(r.self), r.Spec.Locations
 	v.Authors, v.Charter, v.Steward = r.Spec.Authors, r.Spec.Charter, r.Spec.Steward(r.stored)
-	v.NoNewFence = r.Spec.noNewFence(r.stored)
+	v.NoNewFence, v.Unpublished = r.Spec.noNewFence(r.stored), s.policies.unpublished
 	v.Revoked, v.Disagreements = s.succession.revoked, s.agreement.disagreements(r)
 	s.exportFilter.show(v, r)
 	v.Admissions, v.Removed = r.Spec.Admissions, r.stored.Removed
@@ -264,7 +264,14 @@ func (s *State) Fleet() (fleet routing.Fleet, ok bool) {
 	fleet = routing.Fleet{Inputs: s.routes.inputs, State: s.routes.router.State(), Now: last.now, Legs: s.matrix.links, Rates: ratesOf(last.stored.Presence)}
 	fleet.Inputs.Health, fleet.Inputs.Read = s.health.snapshot(), nil
 	published := policystore.State{Policies: last.Spec.admitted(last.stored.Policies), Rollouts: last.stored.Rollouts}
-	fleet.InForce = func(m federation.Member) []*federation.Policy { return Holdings{}.Next(published, m).Followed }
+	unpublished := s.policies.unpublished
+	fleet.InForce = func(m federation.Member) []*federation.Policy {
+		followed := Holdings{}.Next(published, m).Followed
+		if m.Name == last.self && len(unpublished) > 0 {
+			return slices.Concat(followed, unpublished)
+		}
+		return followed
+	}
 	return fleet, true
 }
 

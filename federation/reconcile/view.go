@@ -87,6 +87,8 @@ type AuthorityState struct {
 // RuleState is what the authors have asked for, and what follows from that. A change may concern any service.
 type RuleState struct {
 	Policies []*HeldPolicy // by Order
+	// Unpublished are the residency rules in this cluster's objects that the store lacks. They bind only this cluster.
+	Unpublished []*federation.Policy `json:",omitempty"`
 	// RefusedBy are the members, by name, that do not follow policies of ours.
 	RefusedBy map[federation.PolicyID][]rollout.Refusal
 	Drains    []HeldDrain // by ID

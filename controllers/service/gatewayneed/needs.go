@@ -30,6 +30,7 @@ func needs(view *reconcile.View, service federation.ServiceName) (out []boundser
 // restrictions are the policies that may fence or confine a service of a namespace. During a rollout both the newest
 // version and the one that holds here count.
 func restrictions(view *reconcile.View, namespace string) (out []*federation.Policy) {
+	out = append(out, view.Unpublished...)
 	for _, held := range view.Policies {
 		for _, v := range []*federation.PolicyVersion{&held.PolicyVersion, &held.Version} {
 			if (held.ID.Namespace == namespace || v.Scope == federation.ScopeFederation) && (v.Active.IsSet() || v.Residency.Asks()) {

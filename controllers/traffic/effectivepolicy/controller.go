@@ -194,7 +194,7 @@ func specOf(p reconcile.HeldPolicy) api.EffectivePolicySpec {
 // NameOf is the name of a policy's projection, "<origin>.<name>"; one that would be
 // longer than the API admits is cut and closed with a hash.
 // The defaults of a MeshFederation are "<origin>-defaults", which no policy's can be: that has
-// a dot. A kept fence is "<origin>-fence-<service>".
+// a dot. A kept fence is "<origin>-fence-<service>", and the residency rule of a refused spec "<origin>-unaccepted-<name>".
 func NameOf(id federation.PolicyID) string {
 	const limit = 253
 	if id == federation.DefaultsOf(id.Origin) {
@@ -204,6 +204,9 @@ func NameOf(id federation.PolicyID) string {
 		return string(id.Origin) + "-fence-" + service.Name
 	}
 	name := string(id.Origin) + "." + id.Name
+	if of, is := id.Unaccepted(); is {
+		name = string(id.Origin) + "-unaccepted-" + of.Name
+	}
 	if len(name) <= limit {
 		return name
 	}

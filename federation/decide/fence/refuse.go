@@ -129,7 +129,8 @@ func (w *World) lacks(service federation.ServiceName, c federation.ClusterName) 
 
 // forbids says which residency rule keeps all callers from the active cluster, once p is published.
 func (w *World) forbids(service federation.ServiceName, p *federation.Policy) string {
-	policies := append(slices.DeleteFunc(slices.Clone(w.Policies), func(o *federation.Policy) bool { return o.ID == p.ID }), p)
+	replaced := func(o *federation.Policy) bool { return o.ID == p.ID || o.ID == federation.UnacceptedOf(p.ID) }
+	policies := append(slices.DeleteFunc(slices.Clone(w.Policies), replaced), p)
 	location, attested := w.Locations[p.Active.Cluster]
 	for _, r := range routing.Rule(policies, service, w.Exports[service]).Residencies {
 		if rule, ok := r.Permits(location, attested); !ok {
