@@ -62,6 +62,32 @@ type ActiveStatus struct {
 	Message string `json:"message,omitempty"`
 }
 
+// RefusedPromotion is a value of spec.active that the operator has refused, and never tries again.
+type RefusedPromotion struct {
+	// cluster is the refused value of spec.active.cluster.
+	Cluster ClusterName `json:"cluster"`
+
+	// promotion is the refused value of spec.active.promotion.
+	// +optional
+	Promotion int32 `json:"promotion,omitempty"`
+
+	// paused is the refused value of spec.active.paused.
+	// +optional
+	Paused bool `json:"paused,omitempty"`
+
+	// skipDial is the refused value of spec.active.skipDial.
+	// +optional
+	SkipDial bool `json:"skipDial,omitempty"`
+
+	// reason is NotPromoted or StalePromotion.
+	// +kubebuilder:validation:MaxLength=128
+	Reason string `json:"reason"`
+
+	// message gives the cause, and says how to promote.
+	// +kubebuilder:validation:MaxLength=8192
+	Message string `json:"message"`
+}
+
 // ActivePhase is a step of a promotion.
 type ActivePhase string
 
@@ -93,9 +119,9 @@ const (
 	// ReasonClusterNotReady: the first active cluster cannot serve yet.
 	// The policy is checked again.
 	ReasonClusterNotReady = "ClusterNotReady"
-	// ReasonNotPromoted: a change of spec.active.cluster was refused. That generation is never tried again.
+	// ReasonNotPromoted: a change of spec.active.cluster was refused. That value of spec.active is never tried again.
 	ReasonNotPromoted = "NotPromoted"
-	// ReasonStalePromotion: spec.active is older than the promotion in force. That generation is never tried again.
+	// ReasonStalePromotion: spec.active is older than the promotion in force. That value of spec.active is never tried again.
 	ReasonStalePromotion = "StalePromotion"
 )
 
@@ -117,7 +143,7 @@ const (
 const AnnotationPromoted = GroupName + "/promoted"
 
 // NotPromotedRemedy ends the message of a condition with ReasonNotPromoted.
-const NotPromotedRemedy = "; to try again, run `causewayctl promote`, or change the spec again"
+const NotPromotedRemedy = "; to try again, run `causewayctl promote`, or raise spec.active.promotion"
 
 // ConditionFenceInForce is on a ServiceExport only while it is False, with ReasonAwaitingFence or ReasonAwaitingPolicy.
 const ConditionFenceInForce = "FenceInForce"

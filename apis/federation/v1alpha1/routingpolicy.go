@@ -18,7 +18,8 @@ import (
 // Conflict, and their other settings still apply. If several authors have a policy of the same
 // name, the oldest supplies the settings, and equal copies are no conflict.
 //
-// If the operator rejects a change, the last published version stays in effect.
+// If the operator rejects a change, the last published version stays in effect. The residency
+// rule of the change applies in addition.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:metadata:labels="app.kubernetes.io/part-of=causeway"
@@ -279,6 +280,11 @@ type RoutingPolicyStatus struct {
 	// +optional
 	RefusedUndo int64 `json:"refusedUndo,omitempty"`
 
+	// refusedPromotion is set while spec.active asks for a change that the operator has refused. To try
+	// again, run `causewayctl promote`, or raise spec.active.promotion.
+	// +optional
+	RefusedPromotion *RefusedPromotion `json:"refusedPromotion,omitempty"`
+
 	// active is the progress of the last promotion, if spec.active is in force.
 	// +optional
 	Active *ActiveStatus `json:"active,omitempty"`
@@ -379,7 +385,7 @@ const (
 	ConditionAccepted = "Accepted"
 
 	// ConditionPublished: the newest spec is in the policy store.
-	// True: Published. False: StoreUnreachable, NotAccepted, NotConfigured.
+	// True: Published. False: StoreUnreachable, NotAccepted, NotConfigured. Unknown: Pending.
 	ConditionPublished = "Published"
 
 	// ConditionResolvedRefs: all targets exist here, and some cluster stands in each place that
@@ -393,7 +399,7 @@ const (
 	// ReasonAccepted: the policy is in force, or will be once it is published.
 	ReasonAccepted = "Accepted"
 	// ReasonUnknownRegion: a region, or a cluster of a rollout's waves, is no member's; the
-	// message lists the known regions. The last good revision stays in force.
+	// message lists the known regions. The condition Published says whether the rest is in force.
 	ReasonUnknownRegion = "UnknownRegion"
 	// ReasonConflict: an older policy that is equally narrow, named in the message, gives a
 	// setting of this one another value; or narrower ones override all its settings for all its services.

@@ -13,8 +13,8 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.unlisted) || has(self.regions) || has(self.regionWeights) || has(self.clusters) || has(self.clusterWeights) || has(self.callers)",message="unlisted needs a list: set regions, regionWeights, clusters, clusterWeights or callers"
 type RoutingRules struct {
 	// regions is the order of preference, best first, without repeats. The client's own region gets no
-	// special treatment. Regions that are not listed are tried last, unless unlisted is Never. Naming a
-	// region that has no member cluster gives Accepted=False, reason UnknownRegion. Default: the
+	// special treatment. Regions that are not listed are tried last, unless unlisted is Never. A
+	// region without a member gets no calls, and gives Accepted=False, reason UnknownRegion. Default: the
 	// client's cluster, then its region, then the region with the lowest round-trip time.
 	// +optional
 	// +listType=atomic
@@ -34,7 +34,7 @@ type RoutingRules struct {
 	RegionWeights []RegionWeight `json:"regionWeights,omitempty"`
 
 	// clusters is an order of preference by cluster, instead of regions. Clusters that are not listed
-	// are tried last, unless unlisted is Never. Applying a name that no member has gives
+	// are tried last, unless unlisted is Never. A name that no member has gets no calls, and gives
 	// Accepted=False, reason UnknownCluster.
 	// +optional
 	// +listType=atomic

@@ -470,7 +470,7 @@ spec:
                   clusters:
                     description: |-
                       clusters is an order of preference by cluster, instead of regions. Clusters that are not listed
-                      are tried last, unless unlisted is Never. Applying a name that no member has gives
+                      are tried last, unless unlisted is Never. A name that no member has gets no calls, and gives
                       Accepted=False, reason UnknownCluster.
                     items:
                       description: ClusterName is a member's name.
@@ -861,8 +861,8 @@ spec:
                   regions:
                     description: |-
                       regions is the order of preference, best first, without repeats. The client's own region gets no
-                      special treatment. Regions that are not listed are tried last, unless unlisted is Never. Naming a
-                      region that has no member cluster gives Accepted=False, reason UnknownRegion. Default: the
+                      special treatment. Regions that are not listed are tried last, unless unlisted is Never. A
+                      region without a member gets no calls, and gives Accepted=False, reason UnknownRegion. Default: the
                       client's cluster, then its region, then the region with the lowest round-trip time.
                     items:
                       description: |-

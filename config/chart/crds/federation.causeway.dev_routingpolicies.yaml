@@ -383,7 +383,7 @@ spec:
               clusters:
                 description: |-
                   clusters is an order of preference by cluster, instead of regions. Clusters that are not listed
-                  are tried last, unless unlisted is Never. Applying a name that no member has gives
+                  are tried last, unless unlisted is Never. A name that no member has gets no calls, and gives
                   Accepted=False, reason UnknownCluster.
                 items:
                   description: ClusterName is a member's name.
@@ -831,8 +831,8 @@ spec:
               regions:
                 description: |-
                   regions is the order of preference, best first, without repeats. The client's own region gets no
-                  special treatment. Regions that are not listed are tried last, unless unlisted is Never. Naming a
-                  region that has no member cluster gives Accepted=False, reason UnknownRegion. Default: the
+                  special treatment. Regions that are not listed are tried last, unless unlisted is Never. A
+                  region without a member gets no calls, and gives Accepted=False, reason UnknownRegion. Default: the
                   client's cluster, then its region, then the region with the lowest round-trip time.
                 items:
                   description: |-
@@ -1502,6 +1502,43 @@ spec:
                   metadata.generation while the latest spec is rejected or is waiting to be published.
                 format: int64
                 type: integer
+              refusedPromotion:
+                description: |-
+                  refusedPromotion is set while spec.active asks for a change that the operator has refused. To try
+                  again, run `causewayctl promote`, or raise spec.active.promotion.
+                properties:
+                  cluster:
+                    description: cluster is the refused value of spec.active.cluster.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'a cluster name must be a DNS label: lower-case letters,
+                        digits and ''-'', beginning and ending with a letter or digit'
+                      rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                  message:
+                    description: message gives the cause, and says how to promote.
+                    maxLength: 8192
+                    type: string
+                  paused:
+                    description: paused is the refused value of spec.active.paused.
+                    type: boolean
+                  promotion:
+                    description: promotion is the refused value of spec.active.promotion.
+                    format: int32
+                    type: integer
+                  reason:
+                    description: reason is NotPromoted or StalePromotion.
+                    maxLength: 128
+                    type: string
+                  skipDial:
+                    description: skipDial is the refused value of spec.active.skipDial.
+                    type: boolean
+                required:
+                - cluster
+                - message
+                - reason
+                type: object
               refusedUndo:
                 description: |-
                   refusedUndo is the generation that `causewayctl rollout undo` has asked to go back to, if the
