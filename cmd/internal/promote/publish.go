@@ -115,12 +115,20 @@ func (p *promotion) insist(ctx context.Context, policy *api.RoutingPolicy, v exp
 		})
 	})
 	return p.outcome(err, why, func() error {
-		return p.change(ctx, func(policy *api.RoutingPolicy) error {
+		err := p.change(ctx, func(policy *api.RoutingPolicy) error {
 			if ours(policy.Spec.Active) {
 				*policy.Spec.Active = before
 				delete(policy.Annotations, api.AnnotationPromoted)
 			}
 			return nil
+		})
+		if err != nil {
+			return err
+		}
+		// The operator forgets the refusal when it sees the old spec. Until then it would refuse a repetition unchecked.
+		return p.poll(ctx, func(policy *api.RoutingPolicy) (bool, error) {
+			refused := policy.Status.RefusedPromotion
+			return refused == nil || refused.Promotion != p.number || acceptance(policy) != nil, nil
 		})
 	})
 }

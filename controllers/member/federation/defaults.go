@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,6 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 	want.Generation, want.Scope = f.Generation, federation.ScopeFederation
 	var err error
 	want.Rules, err = rule.Of(*f.Spec.Defaults)
-	unknown := rule.UnknownRegions(view, rule.Places(want.Rules))
 	switch {
 	case view.Self == "" || !view.StoreSynced || view.NameConflict != "":
 		return finding.Pending("waits for the policy store")
@@ -51,15 +51,14 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 		return supersededFinding(view.Revoked[want.ID], "spec.defaults")
 	case err != nil:
 		return finding.False(api.ReasonInvalidSpec, "spec.defaults: "+err.Error())
-	case unknown != "":
-		return finding.False(api.ReasonUnknownRegion, "spec.defaults: "+unknown)
+	}
+	reason, unknown := rule.UnknownInOrder(view, &want.Rules)
+	if before := cmp.Or(have, &federation.Policy{}); want.OrderWaits(&before.Rules, view.Registered()) {
+		if want.Take(federation.SettingOrder, &before.Rules); want.Identical(before.Rules) {
+			return finding.False(reason, "spec.defaults: "+unknown)
+		}
 	}
 	if have == nil || !have.Same(want.PolicyVersion) {
-		if refusal := view.Fencing().RefusePolicy(&federation.Policy{PolicyVersion: want.PolicyVersion}); refusal.Unknown {
-			return finding.False(api.ReasonUnknownCluster, "spec.defaults: "+refusal.Message)
-		} else if refusal.Message != "" {
-			return finding.False(api.ReasonClusterNotReady, "spec.defaults: "+refusal.Message)
-		}
 		got, err := e.SetPolicy(ctx, want)
 		if errors.Is(err, engine.ErrPaced) {
 			return finding.False(api.ReasonPending, "spec.defaults: "+err.Error())
@@ -71,6 +70,9 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 			return finding.False(api.ReasonStoreUnreachable, "writing to the policy store failed and is retried: "+err.Error())
 		}
 		have = &got
+	}
+	if unknown != "" { // the other settings are published
+		return finding.False(reason, "spec.defaults: "+unknown)
 	}
 	if winner := standing.Among(all, nil, have).Winner; winner != nil {
 		return finding.False(api.ReasonConflict, fmt.Sprintf(

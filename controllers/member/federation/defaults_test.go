@@ -45,3 +45,18 @@ func TestDefaultsArePublishedAndTakenBack(t *testing.T) {
 		t.Errorf("taken back: %+v", fake.view.Policies)
 	}
 }
+
+func TestAnUnknownRegionInTheDefaultsHoldsUpNoResidencyRule(t *testing.T) {
+	store := newFake()
+	store.view.Self, store.view.StoreSynced = "us-east", true
+	store.view.Members = []reconcile.MemberView{{Name: "us-east", Region: "us-east"}}
+	f := &api.MeshFederation{}
+	f.Spec.Defaults = &api.RoutingRules{Regions: []api.RegionName{"ap-south"}, Residency: &api.Residency{DeniedRegions: []api.RegionName{"eu-west"}}}
+	for range 2 {
+		syncDefaults(t.Context(), store, f, store.View())
+		reason := meta.FindStatusCondition(f.Status.Conditions, api.ConditionDefaultsAccepted).Reason
+		if all := store.view.Policies; reason != api.ReasonUnknownRegion || len(all) != 1 || !all[0].Residency.Asks() || len(all[0].Regions) > 0 {
+			t.Fatalf("%s, %+v", reason, all)
+		}
+	}
+}

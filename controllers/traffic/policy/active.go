@@ -42,16 +42,6 @@ func activeSpec(a federation.Active) *api.ActiveCluster {
 
 func number(a federation.Active) int32 { return int32(a.Promotion) } //nolint:gosec // at most federation.MaxPromotion
 
-// refusedPromotion is a copy of the condition that refuses the newest spec's promotion, or nil. It is the only
-// record of the refusal, without which the promotion would happen by itself some day.
-func refusedPromotion(policy *api.RoutingPolicy) *metav1.Condition {
-	c := meta.FindStatusCondition(policy.Status.Conditions, api.ConditionAccepted)
-	if c == nil || c.Reason != api.ReasonNotPromoted && c.Reason != api.ReasonStalePromotion || c.ObservedGeneration != policy.Generation {
-		return nil
-	}
-	return c.DeepCopy()
-}
-
 // refuseClusters checks the clusters of a version that is not published yet.
 func refuseClusters(view *reconcile.View, want *federation.Policy) (reason, fault string) {
 	switch refusal := view.Fencing().RefusePolicy(want); {

@@ -1,22 +1,23 @@
 // Package policy publishes RoutingPolicies to the federation.
 //
-// It owns the status of RoutingPolicy and its finalizer. What a policy does to
+// It owns the status of RoutingPolicy and its finalizer, and tells the engine all residency rules in this cluster's objects. What a policy does to
 // routing is federation/decide/routing's; how it looks in other clusters is
 // controllers/traffic/effectivepolicy's.
 //
 // Reconcile is called by controller-runtime's workers, on the leader only, for one policy of a namespace at a time.
 //
 // Invariants:
-//  1. A spec that is not accepted never replaces the published one.
+//  1. A spec that is refused never replaces the published one. Its residency rule applies all the same: in this
+//     cluster, and in every member if this cluster can write to the store.
 //  2. status.publishedGeneration is the generation in force, whatever the spec says.
 //  3. A policy is removed from the store before its object goes, unless the store
 //     does not answer for finalizer.WithdrawWithin; the sweep removes it later then.
 //     While the store forbids that, the object stays and says so.
 //  4. A fence that must outlive its policy is kept by the store's writer, so it holds up no deletion.
+//  5. A refused change of the active cluster is published only after a further change of spec.active.
 package policy
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -81,6 +82,11 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 	if e, tells := c.engine.(unacceptedEngine); tells {
 		e.ForgetUnaccepted()
 	}
+	if e, enforces := c.engine.(residencyEngine); enforces {
+		if err := (&localResidency{reader: c.client, engine: e}).register(mgr); err != nil {
+			return fmt.Errorf("watching residency rules: %w", err)
+		}
+	}
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&api.RoutingPolicy{}).
 		Watches(&mcs.ServiceImport{}, handler.EnqueueRequestsFromMapFunc(c.targeting)).
@@ -112,7 +118,7 @@ func (c *Controller) kind() publish.Kind[*api.RoutingPolicy] {
 		},
 		Stored: storedKeys,
 		Remove: func(ctx context.Context, view *reconcile.View, key types.NamespacedName) error {
-			return c.engine.RemovePolicy(ctx, idOf(view, key))
+			return c.remove(ctx, view, idOf(view, key))
 		},
 	}
 }
@@ -120,10 +126,10 @@ func (c *Controller) kind() publish.Kind[*api.RoutingPolicy] {
 // withdraw takes a deleted policy out of force, unless it was never published.
 func (c *Controller) withdraw(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy) error {
 	id := idOf(view, client.ObjectKeyFromObject(policy))
-	if policy.Status.Order == 0 && published(view, id) == nil {
+	if policy.Status.Order == 0 && published(view, id) == nil && published(view, federation.UnacceptedOf(id)) == nil {
 		return nil
 	}
-	return c.engine.RemovePolicy(ctx, id)
+	return c.remove(ctx, view, id)
 }
 
 // storedKeys lists this cluster's policies in the store. Its defaults are left out: they belong
@@ -133,15 +139,21 @@ func storedKeys(view *reconcile.View) []types.NamespacedName {
 	var out []types.NamespacedName
 	for _, p := range view.Policies {
 		if p.ID.Origin == view.Self && p.Heir == "" && p.ID != federation.DefaultsOf(view.Self) && !view.Fencing().FenceNeeded(&p.Policy) {
-			out = append(out, types.NamespacedName{Namespace: p.ID.Namespace, Name: p.ID.Name})
+			out = append(out, keyOf(p.ID))
 		}
 	}
 	for id := range view.Revoked {
 		if id.Namespace != "" && id != federation.DefaultsOf(view.Self) && id != federation.ExportRulesOf(view.Self) {
-			out = append(out, types.NamespacedName{Namespace: id.Namespace, Name: id.Name})
+			out = append(out, keyOf(id))
 		}
 	}
 	return out
+}
+
+// keyOf names the object that a stored policy comes from.
+func keyOf(id federation.PolicyID) types.NamespacedName {
+	id, _ = id.Unaccepted()
+	return types.NamespacedName{Namespace: id.Namespace, Name: id.Name}
 }
 
 // targeting lists the policies that name an import.
@@ -194,10 +206,13 @@ func (c *Controller) judgeCopy(view *reconcile.View, policy *api.RoutingPolicy, 
 func (c *Controller) superseded(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy) (ctrl.Result, bool) {
 	id, status := idOf(view, client.ObjectKeyFromObject(policy)), &policy.Status
 	by, revoked := view.Revoked[id]
+	if !revoked && published(view, id) == nil { // the store may have only its residency rule
+		by, revoked = view.Revoked[federation.UnacceptedOf(id)]
+	}
 	accepted := meta.FindStatusCondition(status.Conditions, api.ConditionAccepted)
 	switch noted := accepted != nil && accepted.Reason == api.ReasonSuperseded; {
-	case revoked && noted:
-		_ = c.engine.RemovePolicy(ctx, id) // the next look tries again
+	case revoked && noted || noted && accepted.ObservedGeneration == policy.Generation && published(view, federation.UnacceptedOf(id)) != nil:
+		_ = c.remove(ctx, view, id) // the next look tries again
 	case revoked:
 		message := fmt.Sprintf("cluster %s has adopted or deleted this policy, and it is not in force: delete it, or change its spec to publish it anew", by)
 		condition.False(&status.Conditions, api.ConditionAccepted, api.ReasonSuperseded, message, policy.Generation)
@@ -236,46 +251,6 @@ func mistakeIn(policy *api.RoutingPolicy) string {
 		return ""
 	}
 	return c.Message
-}
-
-// objection says why a proposal may not be published, or with the reason Pending not yet. fault is empty if it may.
-func (c *Controller) objection(view *reconcile.View, policy *api.RoutingPolicy, p proposal) (reason, fault string) {
-	want, have := p.want, p.have
-	switch {
-	case want.Active.IsSet() && slices.ContainsFunc(want.Targets, view.Fencing().Withholds):
-		return api.ReasonVotersUnknown, view.NoNewFence
-	case p.stale != "":
-		return api.ReasonStalePromotion, p.stale
-	case p.refused != nil:
-		return p.refused.Reason, p.refused.Message
-	case p.invalid != "":
-		return api.ReasonInvalid, p.invalid
-	}
-	if promotes := have != nil && have.Active.IsSet() && have.Active != want.Active; !promotes { // a promotion skips the waves
-		if fault = cmp.Or(rule.UnknownRegions(view, rule.Places(want.Rules)), unknownWaves(view, want.Rollout)); fault != "" {
-			return api.ReasonUnknownRegion, fault
-		}
-	}
-	if have != nil && have.Same(want.PolicyVersion) {
-		return "", ""
-	}
-	if reason, fault = refuseClusters(view, want); fault != "" {
-		return reason, fault
-	}
-	if fault = unfencedCallers(view, policy, want); fault != "" {
-		return api.ReasonNotPromoted, fault + api.NotPromotedRemedy
-	}
-	return c.dialStandby(view, policy, want)
-}
-
-// proposal is a policy's newest spec, with what is already known against it.
-type proposal struct {
-	// have is the published version, or nil.
-	want, have *federation.Policy
-	// invalid says what the spec cannot mean, and stale why it is older than the promotion in force.
-	invalid, stale string
-	// refused is the condition that has refused its promotion before, or nil.
-	refused *metav1.Condition
 }
 
 // SpecOf is the inverse of Wanted for one version of a policy. It has no rollout plan.

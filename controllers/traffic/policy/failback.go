@@ -76,6 +76,18 @@ func (c *Controller) release(view *reconcile.View, policy *api.RoutingPolicy, wa
 	return again
 }
 
+// refuseRelease refuses a raised spec.failback.release for good if the spec that has it is refused.
+func refuseRelease(policy *api.RoutingPolicy) {
+	spec, status, accepted := policy.Spec.Failback, policy.Status.Failback, current(policy, api.ConditionAccepted)
+	if spec == nil || status == nil || spec.Release <= max(status.Release, status.Refused) ||
+		accepted == nil || accepted.Status != metav1.ConditionFalse || isPublished(policy) {
+		return
+	}
+	status.Refused = spec.Release
+	message := fmt.Sprintf("release %d is refused, because the policy is not accepted: see the condition Accepted. Then run `causewayctl failback` again, or raise spec.failback.release", spec.Release)
+	condition.False(&policy.Status.Conditions, api.ConditionReleased, api.ReasonNotAccepted, message, policy.Generation)
+}
+
 // requestedHolds answers api.AnnotationHoldsRequest; nil if the policy has none. It tells nothing of other namespaces.
 func requestedHolds(view *reconcile.View, policy *api.RoutingPolicy) *api.NamespaceHolds {
 	request, asked := policy.Annotations[api.AnnotationHoldsRequest]

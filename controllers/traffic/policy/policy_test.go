@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,13 +25,25 @@ import (
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
+	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
 // kube is a client of a real API server; no controller runs but the one under test.
-var kube client.Client
+var (
+	kube       client.Client
+	kubeConfig *rest.Config
+)
 
 func TestMain(m *testing.M) {
-	os.Exit(controllertest.RunWith(m, &kube, controllertest.Causeway, controllertest.MCS))
+	testneed.RequireForPackage(testneed.Assets())
+	server, err := controllertest.Start(controllertest.Causeway, controllertest.MCS)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	defer func() { _ = server.Stop() }()
+	kube, kubeConfig = server.Client, server.Config
+	m.Run()
 }
 
 // fake is an engine with a store that may refuse.

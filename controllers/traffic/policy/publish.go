@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
@@ -37,14 +36,6 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	if result, is := c.superseded(ctx, view, policy); is {
 		return result, nil
 	}
-	refusal := refusedPromotion(policy)
-	if refusal != nil { // it outlasts every passing reason below, such as a new leader's unread store
-		defer func() {
-			if refusedPromotion(policy) == nil {
-				meta.SetStatusCondition(&status.Conditions, *refusal)
-			}
-		}()
-	}
 	want, invalid := Wanted(view.Self, policy)
 	if err := c.resolve(ctx, view, policy, want.Residency); err != nil {
 		return ctrl.Result{}, err
@@ -70,6 +61,9 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	stale := ""
 	if view.StoreSynced {
 		stale = cmp.Or(view.Fencing().PlacePromotion(&want), halfReverted(policy))
+		if status.RefusedPromotion != nil && changeOfActive(view, &want).inForce() { // another author has made that promotion
+			status.RefusedPromotion = nil
+		}
 	} else if have != nil {
 		want.Active.Halted, want.ActiveInstance = want.Active.Paused && have.Active.Halted, have.ActiveInstance
 		want.Active.Unnumbered = have.Active.Unnumbered && want.Active.Promotion == 1
@@ -101,13 +95,16 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 	if inStore {
 		held(status, generation)
 	}
-	reason, fault := c.objection(view, policy, proposal{want: &want, have: stored, invalid: fault, stale: stale, refused: refusal})
-	if reason == api.ReasonPending {
-		condition.Unknown(&status.Conditions, api.ConditionAccepted, reason, fault, generation)
+	against := c.objectionTo(view, policy, proposal{want: &want, have: stored, invalid: fault, stale: stale})
+	if against.reason == api.ReasonPending {
+		condition.Unknown(&status.Conditions, api.ConditionAccepted, against.reason, against.message, generation)
+		if !inStore {
+			condition.Unknown(&status.Conditions, api.ConditionPublished, against.reason, staysInForce(status), generation)
+		}
 		return ctrl.Result{RequeueAfter: publish.LookAgain}, nil
 	}
-	if fault != "" {
-		return c.notAccepted(ctx, view, policy, have, reason, fault), nil
+	if against.reason != "" && !against.partial {
+		return c.notAccepted(ctx, view, policy, have, against.reason, against.message), nil
 	}
 	if !inStore {
 		got, err := c.engine.SetPolicy(ctx, want)
@@ -120,6 +117,10 @@ func (c *Controller) publish(ctx context.Context, view *reconcile.View, policy *
 			status.Active = nil // until the view has this version
 		}
 		held(status, generation)
+	}
+	if against.partial {
+		condition.False(&status.Conditions, api.ConditionAccepted, against.reason, against.message+restInForce, generation)
+		return result, nil
 	}
 	want.Order = uint64(status.Order)
 	others, exports := c.rivals(view, &want)
@@ -179,7 +180,11 @@ func (c *Controller) notAccepted(ctx context.Context, view *reconcile.View, poli
 				show(status, anew(have, said))
 			}
 		}
-		inStore = have.Observed == generation // its region has gone since, and it is in force all the same
+		want, _ := Wanted(view.Self, policy) // the store may have an earlier object's version of the same generation
+		inStore = have.Observed == generation && !tightens(have, &want)
+	}
+	if inStore && (reason == api.ReasonInvalid || reason == api.ReasonUnknownRegion) {
+		fault += restInForce
 	}
 	condition.False(&status.Conditions, api.ConditionAccepted, reason, fault, generation)
 	switch {
@@ -224,6 +229,7 @@ func (c *Controller) refused(view *reconcile.View, status *api.RoutingPolicyStat
 	}
 	if errors.Is(err, policystore.ErrStale) { // the view lacks our last promotion, and brings the verdict with it
 		condition.Unknown(&status.Conditions, api.ConditionAccepted, api.ReasonPending, "the policy store has a newer promotion than this operator has read", generation)
+		condition.Unknown(&status.Conditions, api.ConditionPublished, api.ReasonPending, staysInForce(status), generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
 	if errors.Is(err, engine.ErrPaced) {

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
+	"github.com/causeway-mesh/causeway/controllers/runtime/finalizer"
 	"github.com/causeway-mesh/causeway/controllers/traffic/rule"
 	"github.com/causeway-mesh/causeway/controllers/traffic/standing"
 	"github.com/causeway-mesh/causeway/federation"
@@ -18,11 +20,18 @@ import (
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
-// publishAndSummarize is publish, and sets the condition Ready by the same view.
+// publishAndSummarize is publish, deals with what that has refused, and sets the condition Ready by the same view.
 func (c *Controller) publishAndSummarize(ctx context.Context, view *reconcile.View, policy *api.RoutingPolicy) (ctrl.Result, error) {
+	c.recordRefusal(view, policy) // a stored status may have only the condition
 	result, err := c.publish(ctx, view, policy)
 	if err != nil {
 		return result, err
+	}
+	c.recordRefusal(view, policy)
+	tellRefusal(policy)
+	refuseRelease(policy)
+	if c.publishResidency(ctx, view, policy) {
+		result.RequeueAfter = min(cmp.Or(result.RequeueAfter, finalizer.Retry), finalizer.Retry)
 	}
 	if list := &policy.Status.Conditions; c.merelyNotInForce(view, policy) {
 		why := meta.FindStatusCondition(*list, api.ConditionAccepted).Message

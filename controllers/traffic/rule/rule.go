@@ -72,14 +72,20 @@ func Of(spec api.RoutingRules) (federation.Rules, error) {
 		r.Objectives = federation.Objectives{Availability: uint32(part("objectives.availability", o.Availability, 1e6)), LatencyP99: duration(o.LatencyP99)}
 		r.Objectives.Responses = o.LatencyOf == api.LatencyOfResponse
 	}
-	if s := spec.Residency; s != nil {
-		r.Residency = federation.Residency{
-			AllowedRegions: texts[federation.Region](s.AllowedRegions), DeniedRegions: texts[federation.Region](s.DeniedRegions),
-			AllowedJurisdictions: texts[federation.Jurisdiction](s.AllowedJurisdictions),
-			DeniedJurisdictions:  texts[federation.Jurisdiction](s.DeniedJurisdictions), MaxPolicyAge: duration(s.MaxPolicyAge),
-		}
-	}
+	r.Residency = Residency(spec.Residency)
 	return r, errors.Join(faults...)
+}
+
+// Residency reads a residency rule, which may be nil.
+func Residency(spec *api.Residency) federation.Residency {
+	if spec == nil {
+		return federation.Residency{}
+	}
+	return federation.Residency{
+		AllowedRegions: texts[federation.Region](spec.AllowedRegions), DeniedRegions: texts[federation.Region](spec.DeniedRegions),
+		AllowedJurisdictions: texts[federation.Jurisdiction](spec.AllowedJurisdictions),
+		DeniedJurisdictions:  texts[federation.Jurisdiction](spec.DeniedJurisdictions), MaxPolicyAge: duration(spec.MaxPolicyAge),
+	}
 }
 
 // percent reads "99.9%" as a part of whole; "" is 0.
@@ -112,6 +118,18 @@ func texts[T, S ~string](in []S) []T {
 
 // Places are all regions that rules name, to be compared with those that members have.
 func Places(r federation.Rules) []federation.Region { return r.NamedRegions() }
+
+// UnknownInOrder names the regions or clusters in the orders and weights of r that no member has, with the reason for a
+// condition. Both are empty if there is none.
+func UnknownInOrder(view *reconcile.View, r *federation.Rules) (reason, message string) {
+	if message = UnknownRegions(view, Places(*r)); message != "" {
+		return api.ReasonUnknownRegion, message
+	}
+	if refusal := view.Fencing().RefusePolicy(&federation.Policy{Rules: *r}); refusal.Unknown {
+		return api.ReasonUnknownCluster, refusal.Message
+	}
+	return "", ""
+}
 
 // UnknownRegions names the regions that no member has, and those that there are.
 func UnknownRegions(view *reconcile.View, regions []federation.Region) string {
