@@ -10,6 +10,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/decide/fence"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
@@ -69,14 +70,14 @@ const (
 	Update    Action = "Update"
 	Delete    Action = "Delete"
 	Unchanged Action = "Unchanged" // as published, or not there to be deleted
-	Refused   Action = "Refused"   // would not be accepted; what is published stays
+	Refused   Action = "Refused"   // would not be accepted; what is published stays, and its residency rule is added
 )
 
 // Outcome is what becomes of one policy of a change.
 type Outcome struct {
 	Policy federation.PolicyID
 	Action Action
-	// Why says why it is Refused; empty otherwise.
+	// Why says why it would not be accepted; empty otherwise. Unless Action is Refused, the rest of it would apply.
 	Why string
 	// Loses are its targets that an older policy gives other values, Overrides those
 	// for which it overrides a newer one, both of the same scope. That the narrower scope decides
@@ -135,10 +136,18 @@ func (a atlas) settle(c Change) draft {
 			p.KeepImplicit(&old.Rules)
 		}
 		a.fences().Place(&p)
-		o := Outcome{Policy: p.ID, Why: a.fault(p), Unexported: a.unexported(p), Unplaced: p.Residency.UnknownPlaces(a.Locations, maps.Values(a.Inputs.Members)), Waves: a.waves(p.Rollout)}
+		why, partial := a.fault(p, cmp.Or(old, &federation.Policy{}))
+		d.withdrawResidency(a, p.ID)
+		o := Outcome{Policy: p.ID, Why: why, Unexported: a.unexported(p), Unplaced: p.Residency.UnknownPlaces(a.Locations, maps.Values(a.Inputs.Members)), Waves: a.waves(p.Rollout)}
 		switch {
-		case o.Why != "":
+		case why != "" && !partial:
 			o.Action, o.Unexported, o.Unplaced, o.Waves = Refused, nil, "", nil
+			if part := p.ResidencyPart(); part.PolicyVersion.Validate(part.ID) == nil && rollout.TightensResidency(cmp.Or(old, &federation.Policy{}).PolicyVersion, part.PolicyVersion) {
+				last++
+				part.Order, o.Why = last, why+"; its residency rule would apply all the same"
+				d.lay(&part, nil)
+				d.touch(a.reached(part.ID, part.PolicyVersion))
+			}
 		case old == nil:
 			last++
 			p.Order, o.Action = last, Create
@@ -164,6 +173,9 @@ func (a atlas) settle(c Change) draft {
 	}
 	for _, id := range c.Delete {
 		o := Outcome{Policy: id, Action: Unchanged}
+		if d.withdrawResidency(a, id) {
+			o.Action = Delete
+		}
 		if old := find(a.Published, id); old != nil {
 			o.Action = Delete
 			d.remove(old)
@@ -182,6 +194,16 @@ func (d *draft) lay(p *federation.Policy, old *federation.Policy) {
 		d.remove(old)
 	}
 	d.put = append(d.put, p)
+}
+
+// withdrawResidency removes the residency rule of a policy's refused spec, and reports whether there is one.
+func (d *draft) withdrawResidency(a atlas, id federation.PolicyID) bool {
+	part := find(a.Published, federation.UnacceptedOf(id))
+	if part != nil {
+		d.remove(part)
+		d.touch(a.reached(part.ID, part.PolicyVersion))
+	}
+	return part != nil
 }
 
 // keepFences lays the fences that outlive a policy's old version. next is nil for a deletion.
@@ -250,10 +272,11 @@ func find(policies []*federation.Policy, id federation.PolicyID) *federation.Pol
 	return nil
 }
 
-// fault says why a policy would not be accepted; empty is nothing.
-func (a atlas) fault(p federation.Policy) string {
+// fault says why a policy would not be accepted; empty is nothing. partial says that the rest of it would be published.
+// old is the published version, which is zero for a new policy.
+func (a atlas) fault(p federation.Policy, old *federation.Policy) (why string, partial bool) {
 	if err := p.PolicyVersion.Validate(p.ID); err != nil {
-		return err.Error()
+		return err.Error(), false
 	}
 	known := a.regions()
 	var faults []string
@@ -262,11 +285,16 @@ func (a atlas) fault(p federation.Policy) string {
 			faults = append(faults, fmt.Sprintf("region %q belongs to no member", r))
 		}
 	}
-	faults = append(faults, a.strangers(p.Rollout)...)
-	if len(faults) == 0 {
-		return a.clusterFault(&p)
+	inWaves := a.strangers(p.Rollout)
+	if faults = append(faults, inWaves...); len(faults) == 0 {
+		why = a.clusterFault(&p)
+	} else {
+		why = fmt.Sprintf("%s; known: %s", strings.Join(faults, ", "), join(known))
 	}
-	return fmt.Sprintf("%s; known: %s", strings.Join(faults, ", "), join(known))
+	if why == "" || len(inWaves) > 0 || p.Active.IsSet() || p.OrderWaits(&old.Rules, maps.Values(a.Inputs.Members)) {
+		return why, false
+	}
+	return why + "; the rest of the policy would apply", true
 }
 
 // clusterFault is fault for the clusters that a policy names.

@@ -46,7 +46,7 @@ func (p Plan) Changes() bool { return len(p.Services) > 0 || len(p.Dormant) > 0 
 
 // Refused says whether a policy would not be accepted.
 func (p Plan) Refused() bool {
-	return slices.ContainsFunc(p.Policies, func(o Outcome) bool { return o.Action == Refused })
+	return slices.ContainsFunc(p.Policies, func(o Outcome) bool { return o.Why != "" })
 }
 
 // Service is one exported port with what changes.

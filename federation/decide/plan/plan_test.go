@@ -162,7 +162,7 @@ func TestPolicyThatCannotHoldIsRefusedAndChangesNothing(t *testing.T) {
 	none.Targets = nil
 	outside.Targets = []federation.ServiceName{{Namespace: "bank", Name: "checkout"}}
 	for says, candidate := range map[string]federation.Policy{
-		`region "us-esat" belongs to no member; known: eu-west, us-east, us-west`:                policy("typo", 0, "us-esat", "us-west"),
+		`region "us-esat" belongs to no member; known: eu-west, us-east, us-west`:                policy("typo", 0, "us-esat"),
 		`spec.rollout.waves[1]: no member is called "us-esat"; known: eu-west, us-east, us-west`: wave,
 		"policy without a target": none,
 		"policy with the target bank/checkout, which lies outside its namespace": outside,
@@ -170,6 +170,16 @@ func TestPolicyThatCannotHoldIsRefusedAndChangesNothing(t *testing.T) {
 		p := mustMake(t, world(policy("other", 1, "us-west")), apply(candidate))
 		if o := p.Policies[0]; o.Action != plan.Refused || o.Why != says || p.Changes() || !p.Refused() {
 			t.Errorf("%s: %+v, changes %t", says, o, p.Changes())
+		}
+	}
+}
+
+func TestThePartOfAFaultyPolicyThatWouldApplyIsPlanned(t *testing.T) {
+	partial, confined := policy("partial", 0, "ap-south", "us-west"), policy("confined", 0, "ap-south")
+	confined.Residency.DeniedRegions = []federation.Region{"us-east"}
+	for says, candidate := range map[string]federation.Policy{"the rest of the policy would apply": partial, "its residency rule would apply": confined} {
+		if p := mustMake(t, world(), apply(candidate)); !strings.Contains(p.Policies[0].Why, says) || !p.Refused() || len(p.Services) == 0 {
+			t.Errorf("%s: %+v, %d services", says, p.Policies[0], len(p.Services))
 		}
 	}
 }
