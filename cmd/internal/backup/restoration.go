@@ -1,17 +1,18 @@
 package backup
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/traffic/policy"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/rollout"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
@@ -49,18 +50,42 @@ func (b *Backup) Restoration() (r Restoration, err error) {
 	}
 	for _, o := range b.Objects {
 		if o.GetKind() == kindRoutingPolicy {
-			name, p := o.GetNamespace()+"/"+o.GetName(), published[federation.PolicyID{Origin: b.Founder.Cluster, Namespace: o.GetNamespace(), Name: o.GetName()}]
-			if p == nil {
+			name, id := o.GetNamespace()+"/"+o.GetName(), federation.PolicyID{Origin: b.Founder.Cluster, Namespace: o.GetNamespace(), Name: o.GetName()}
+			p, residency := published[id], published[federation.UnacceptedOf(id)]
+			if p == nil && residency == nil {
 				r.Omitted = append(r.Omitted, name)
 				continue
 			}
-			if o, err = asPublished(o, p); err != nil {
+			if o, err = asPublished(o, cmp.Or(p, residency)); err == nil && p != nil && residency != nil {
+				err = r.addResidency(o, residency)
+			}
+			if err != nil {
 				return r, fmt.Errorf("the backup's RoutingPolicy %s: %w", name, err)
 			}
 		}
 		r.Objects = append(r.Objects, o)
 	}
 	return r, nil
+}
+
+// addResidency keeps the residency rule of a refused spec in a policy of its own, unless the restored object o still has it.
+func (r *Restoration) addResidency(o *unstructured.Unstructured, rule *federation.Policy) error {
+	var object api.RoutingPolicy
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &object); err != nil {
+		return err
+	}
+	if asked, _ := policy.Wanted(rule.ID.Origin, &object); !rollout.TightensResidency(asked.PolicyVersion, rule.PolicyVersion) {
+		return nil
+	}
+	spec, err := runtime.DefaultUnstructuredConverter.ToUnstructured(new(policy.SpecOf(*rule)))
+	extra := &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
+	extra.SetGroupVersionKind(o.GroupVersionKind())
+	extra.SetNamespace(o.GetNamespace())
+	extra.SetName(o.GetName() + "-residency")
+	extra.SetGeneration(1)
+	extra.SetAnnotations(map[string]string{api.AnnotationSkipValidation: "true"}) // the rule was admitted once
+	r.Objects = append(r.Objects, extra)
+	return err
 }
 
 func errSavedCopy(err error) error {
@@ -84,7 +109,7 @@ func asPublished(o *unstructured.Unstructured, p *federation.Policy) (*unstructu
 	if invalid == nil && asked.Same(p.PolicyVersion) && reflect.DeepEqual(asked.Rollout, p.Rollout) {
 		object.Spec.Active = spec.Active // the rest stays in the user's own words
 	} else {
-		spec.Rollout = rolloutSpec(p.Rollout)
+		spec.Rollout = policy.RolloutSpec(p.Rollout)
 		object.Spec = spec
 	}
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&object.Spec)
@@ -96,33 +121,6 @@ func asPublished(o *unstructured.Unstructured, p *federation.Policy) (*unstructu
 		out.SetAnnotations(notes)
 	}
 	return out, err
-}
-
-func rolloutSpec(plan *federation.RolloutPlan) *api.Rollout {
-	if plan == nil {
-		return nil
-	}
-	out := &api.Rollout{}
-	for _, w := range plan.Waves {
-		var wave api.RolloutWave
-		for _, region := range w.Regions {
-			wave.Regions = append(wave.Regions, api.RegionName(region))
-		}
-		for _, cluster := range w.Clusters {
-			wave.Clusters = append(wave.Clusters, api.ClusterName(cluster))
-		}
-		out.Waves = append(out.Waves, wave)
-	}
-	if plan.Bake > 0 {
-		out.Bake = &metav1.Duration{Duration: plan.Bake}
-	}
-	if plan.MaxLatency > 0 {
-		out.MaxLatency = &metav1.Duration{Duration: plan.MaxLatency}
-	}
-	if plan.MaxErrors.Known {
-		out.MaxErrorRate = fmt.Sprintf("%g%%", float64(plan.MaxErrors.PerMille)/10)
-	}
-	return out
 }
 
 // Advice says what is left to do after the restore; "" is nothing.
