@@ -15,6 +15,7 @@ resources:
   - role.yaml
   - readonly.yaml
   - routes.yaml
+  - typos.yaml
   - uninstall.yaml
 labels:
   - pairs: {app.kubernetes.io/part-of: causeway}

@@ -255,11 +255,11 @@ func (s *scene) unknownRegion(t *testing.T) {
 	order := func(regions string) {
 		s.kubectl(t, "eu-west", "-n", "shop", "patch", "routingpolicy", "checkout", "--type=merge", "-p", `{"spec":{"regions":[`+regions+`]}}`)
 	}
-	order(`"us-esat","us-west"`)
+	order(`"atlantis","us-west"`)
 	defer order(`"us-east","us-west","eu-west"`)
 	eventually(t, 10*time.Second, func() string {
 		message := s.kubectl(t, "eu-west", "-n", "shop", "get", "routingpolicy", "checkout", "-o", `jsonpath={.status.conditions[?(@.type=="Accepted")].message}`)
-		if !strings.Contains(message, `region "us-esat" belongs to no member; known: eu-west, us-east, us-west`) {
+		if !strings.Contains(message, `region "atlantis" belongs to no member; known: eu-west, us-east, us-west`) {
 			return "the condition says: " + message
 		}
 		return ""

@@ -63,8 +63,8 @@ func (s *scene) namesMistakes(t *testing.T) {
 	w := s.exportWeb(t, eastFirst)
 	admin, owner := s.administrator("eu-west"), w.owner(t)
 
-	w.setPolicy(t, "regions: [us-esat], ")
-	typo := fmt.Sprintf(`The RoutingPolicy %s in eu-west is not accepted: region "us-esat" belongs to no member; known: eu-west, us-east, us-west\.`, w.id)
+	w.setPolicy(t, "regions: [atlantis], ")
+	typo := fmt.Sprintf(`The RoutingPolicy %s in eu-west is not accepted: region "atlantis" belongs to no member; known: eu-west, us-east, us-west\.`, w.id)
 	awaitFirstLine(t, s.administrator("us-west"), w.id, typo) // it lacks the object
 	awaitFirstLine(t, owner, w.id, typo+`.*\(written at `)
 	w.setPolicy(t, eastFirst)
