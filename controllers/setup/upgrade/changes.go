@@ -23,6 +23,7 @@ type Changes []Change
 
 // entries each find one kind of change.
 var entries = []func(context.Context, *cluster) (Changes, error){
+	refusedPolicies,
 	renamedImages,
 	changedExports,
 }
