@@ -177,10 +177,13 @@ func untold(view *reconcile.View, name federation.ServiceName) (ports []string) 
 func (c *Controller) retract(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport, reason, why string) ctrl.Result {
 	list, generation := &export.Status.Conditions, export.Generation
 	condition.False(list, ready, reason, "not exported: "+why, generation)
-	meta.RemoveStatusCondition(list, conflict) // what is not exported conflicts with nothing
+	view := c.engine.View()
+	// What is not exported conflicts with nothing. But beside a standby, wasPublished lets the original serve again when its Service is back.
+	if view.StoreSynced && !slices.ContainsFunc(view.Exports[name], func(e federation.Export) bool { return e.IsStandby() }) {
+		meta.RemoveStatusCondition(list, conflict)
+	}
 	meta.RemoveStatusCondition(list, api.ConditionServiceSupported)
 	meta.RemoveStatusCondition(list, api.ConditionAccessEnforced)
-	view := c.engine.View()
 	c.ports.hold(view, name, c.now())
 	if err := c.unpublish(ctx, view, name); err != nil {
 		condition.False(list, ready, failed, "not withdrawn yet: "+unpublished(view, err), generation)

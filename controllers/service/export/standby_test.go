@@ -179,6 +179,29 @@ func TestARebuiltCopyInheritsNothingFromItsPredecessorsExport(t *testing.T) {
 	r.wantStandby(true, "an export that has ended")
 }
 
+func TestEachCopyKeepsItsRoleWhenItsServiceIsCreatedAgain(t *testing.T) {
+	for name, waits := range map[string]bool{"the original": false, "a standby": true} {
+		t.Run(name, func(t *testing.T) {
+			r, f := secondCopy(t, federation.StorageClaims)
+			theirs := f.view.Exports[r.name]
+			if !waits {
+				clear(f.view.Exports)
+			}
+			r.mount(claim)
+			r.wantStandby(waits)
+			if theirs[0].Properties.Standby = true; !waits {
+				f.view.Exports[r.name] = append(f.view.Exports[r.name], theirs...)
+			}
+			controllertest.Delete(t, kube, &corev1.Service{ObjectMeta: r.meta()})
+			if r.reconcile(); r.published() != nil {
+				t.Fatal("a Service that is gone is still published")
+			}
+			r.serve(ports(tcp("http", 80)))
+			r.wantStandby(waits)
+		})
+	}
+}
+
 func TestEachCopyKeepsItsRoleWhenTheStoreLosesItsData(t *testing.T) {
 	standby, f := secondCopy(t, federation.StorageClaims)
 	standby.mount(claim)
