@@ -10,6 +10,14 @@ import (
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
+// anotherStays says whether another export serves, and has found no sign of data. One that has yet to look may be giving way
+// to this one, and both would close.
+func anotherStays(view *reconcile.View, name federation.ServiceName) bool {
+	return slices.ContainsFunc(view.Exports[name], func(e federation.Export) bool {
+		return e.Cluster != view.Self && !e.IsStandby() && e.Properties != nil && e.Properties.Storage == federation.StorageNone
+	})
+}
+
 // callsGoElsewhere says whether another cluster is known to serve a service, and this cluster is known not to.
 func callsGoElsewhere(view *reconcile.View, export *federation.Export) (elsewhere bool) {
 	for p := range export.CarriedPorts() {
@@ -27,7 +35,8 @@ func serversOf(view *reconcile.View, port federation.ServicePort) []federation.C
 	decision := view.Decisions[port]
 	clusters := func(wanted func(routing.Candidate) bool) (out []federation.ClusterName) {
 		for _, c := range decision.Candidates {
-			if c.In && c.Ready > 0 && !c.LastResort && !c.Left && wanted(c) {
+			// An operator that has just started, as in an upgrade, has yet to hear of the other clusters' pods.
+			if c.In && (c.Ready > 0 || !c.HealthKnown) && !c.LastResort && !c.Left && wanted(c) {
 				out = append(out, c.Cluster)
 			}
 		}

@@ -71,7 +71,7 @@ func placeStandby(view *reconcile.View, want *federation.Export, export *mcs.Ser
 	original, is := federation.Standby(federation.Copy{
 		Cluster: view.Self, Storage: p.Storage, Vacant: found.Vacant, Served: wasPublished(export),
 		Waited: condition.Because(export.Status.Conditions, api.ConditionFenceInForce, api.ReasonAwaitingPolicy),
-		Idle:   hasData && publishedStorage(view, service) != federation.StorageClaims && callsGoElsewhere(view, want),
+		Idle:   hasData && publishedStorage(view, service) != federation.StorageClaims && anotherStays(view, service) && callsGoElsewhere(view, want),
 	}, exports)
 	advice := federation.PlacementAdvice(service)
 	switch p.Standby = is; {

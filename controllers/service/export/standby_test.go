@@ -236,6 +236,7 @@ func TestTheCopyThatServesStaysWhenARolloutAddsVolumes(t *testing.T) {
 		"a broad policy prefers other":  {candidates: []routing.Candidate{first(there), here}, policies: []*federation.Policy{order}},
 		"the callers are here":          {candidates: []routing.Candidate{first(here), there}, caller: "us-east", stays: true},
 		"the callers are there":         {candidates: []routing.Candidate{first(here), there}, caller: "us-west"},
+		"its health is not known yet":   {candidates: []routing.Candidate{first(here), {Cluster: "us-west", In: true}}, caller: "us-west"},
 		"the callers are nearer here":   {candidates: []routing.Candidate{first(here), there}, caller: "eu-west", stays: true},
 		"the callers are nearer there":  {candidates: []routing.Candidate{first(here), there}, caller: "ap-east"},
 		"nobody calls, and it is first": {candidates: []routing.Candidate{first(here), there}, stays: true},
@@ -256,6 +257,24 @@ func TestTheCopyThatServesStaysWhenARolloutAddsVolumes(t *testing.T) {
 			r.mount(claim)
 			r.wantStandby(!c.stays)
 		})
+	}
+}
+
+// Each export was published before it saw the other. The younger one is giving way at this moment.
+func TestAnOlderExportWithoutPodsStaysUntilTheYoungerHasShownNoSign(t *testing.T) {
+	for theirs, waits := range map[federation.Storage]bool{"": false, federation.StorageNone: true} {
+		f := newFake()
+		r := newRig(t, f)
+		r.serve(ports(tcp("sql", 5432)))
+		r.export()
+		r.wantStandby(false)
+		f.view.Exports[r.name] = append(f.view.Exports[r.name], federation.Export{
+			Cluster: "us-west", Service: r.name, Order: 100, Properties: &federation.ServiceProperties{Storage: theirs},
+		})
+		f.view.Decisions = map[federation.ServicePort]routing.Decision{
+			{Service: r.name, Port: 5432}: {Candidates: []routing.Candidate{{Cluster: "us-west", In: true, Ready: 1}, {Cluster: "us-east"}}},
+		}
+		r.wantStandby(waits)
 	}
 }
 
