@@ -236,6 +236,7 @@ func (s *databaseStory) startMySQL(t *testing.T) {
 		awaitPassing(t, cluster, "mysql")
 	}
 	shop(t).apply(lost, "apiVersion: federation.causeway.dev/v1alpha1\nkind: RoutingPolicy\nmetadata: {name: mysql}\nspec: {targetRefs: [{name: mysql}], regions: [us-east, us-west]}")
+	shop(t).kubectl(backup, "wait", "serviceexport/mysql", "--for=condition=Ready", "--timeout=60s", "--request-timeout=0") // a drill needs the second copy
 }
 
 // drillMySQL relies on the check to tell of a block: TestRealMySQL shows that it does.

@@ -16,6 +16,7 @@ func (s *lifeStory) maintain(t *testing.T) {
 		shop(t).export(cluster, "pooled", "selector: {app: checkout}, ports: [{name: db, port: 5432, targetPort: 8080}]")
 	}
 	shop(t).apply(lost, strings.NewReplacer("checkout", "pooled", "spill:", "failback: {mode: Manual, after: 5s}, connectionDrain: 10s, spill:").Replace(checkoutPolicy))
+	shop(t).kubectl(backup, "wait", "serviceexport/pooled", "--for=condition=Ready", "--timeout=60s", "--request-timeout=0") // on a database's port, it waits for the policy
 	shop(t).awaitImport(consumer, "pooled")
 	pool, err := lab.StartPool(within(t, 2*time.Minute), consumer, "pool", "http://pooled.shop.svc.clusterset.local:5432", time.Second)
 	noError(t, err)

@@ -33,6 +33,7 @@ func newDatabase(t *testing.T, rules string) *database {
 		"metadata: {name: orders-db, namespace: shop, " + allowUnbound + "}\nspec: {targetRefs: [{name: orders-db}], " + rules + "}"
 	noError(t, d.primary.cluster.Apply(t.Context(), d.manifest))
 	d.kubectl(t, "us-east", "-n", "shop", "wait", "routingpolicy/orders-db", "--for=condition=Accepted")
+	d.kubectl(t, "us-west", "-n", "shop", "wait", "serviceexport/orders-db", "--for=condition=Ready", "--timeout=1m") // it has read the policy
 	d.writers = d.startWriters(t)
 	d.writers.await(t, d.primary)
 	return d
