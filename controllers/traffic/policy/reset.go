@@ -31,7 +31,6 @@ func resetOf(policy *api.RoutingPolicy, rules *federation.Rules) (out []federati
 		federation.SettingOnPartition:  spec.OnPartition != "",
 		federation.SettingFailback:     spec.Failback != nil,
 		federation.SettingFailureCodes: spec.FailureCodes != nil,
-		federation.SettingRetries:      spec.HTTP != nil && spec.HTTP.Retries != nil,
 		federation.SettingReads:        spec.HTTP != nil && spec.HTTP.Reads != nil,
 	} {
 		if written && !rules.Sets(s) {
