@@ -152,6 +152,6 @@ const ConditionFenceInForce = "FenceInForce"
 // cluster as active, and no fence is in force yet.
 const ReasonAwaitingFence = "AwaitingFence"
 
-// ReasonAwaitingPolicy means that an export serves nothing, because its pods keep data in a volume claim, another
-// cluster has a copy, and no RoutingPolicy says which serves.
+// ReasonAwaitingPolicy means that an export serves nothing, because the service shows a sign of data, another
+// copy serves or has served, and no RoutingPolicy says which serves.
 const ReasonAwaitingPolicy = "AwaitingPolicy"
