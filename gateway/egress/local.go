@@ -47,18 +47,33 @@ func (p pipes) carry(dst, src *socket.Conn) (int64, error) {
 // splice carries bytes between a client and an endpoint of our own cluster, first
 // those that were read early. A failure resets both.
 func (p pipes) splice(client, endpoint *socket.Conn, first []byte) (tunnel.Result, error) {
+	return p.spliceFiltered(client, unfiltered{endpoint}, first)
+}
+
+// unfiltered is a tunnel.Filter that changes nothing.
+type unfiltered struct{ *socket.Conn }
+
+func (u unfiltered) Socket() *socket.Conn { return u.Conn }
+
+func (unfiltered) Transparent() bool { return true }
+
+// spliceFiltered is splice, with the client's bytes going through a filter until that is transparent.
+func (p pipes) spliceFiltered(client *socket.Conn, filter tunnel.Filter, first []byte) (tunnel.Result, error) {
+	endpoint := filter.Socket()
 	var wg sync.WaitGroup
 	var sent int64
 	var outErr error
 	wg.Go(func() {
-		n, err := endpoint.Write(first)
-		sent = int64(n)
+		n, err := filter.Write(first)
+		var filtered, rest int64
+		var ended bool
 		if err == nil {
-			var more int64
-			more, err = p.carry(endpoint, client)
-			sent += more
+			filtered, ended, err = tunnel.CopyFiltered(filter, client)
 		}
-		outErr = halfClose(endpoint, client, err)
+		if err == nil && !ended {
+			rest, err = p.carry(endpoint, client)
+		}
+		sent, outErr = int64(n)+filtered+rest, halfClose(filter, client, err)
 	})
 	received, inErr := p.carry(client, endpoint)
 	inErr = halfClose(client, endpoint, inErr)

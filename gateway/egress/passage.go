@@ -146,7 +146,9 @@ func (p *passage) splice(rest []byte) {
 	case p.e.deps.Calls.Stamps(&p.grant):
 		res, err = p.copyBoth(p.stamped(), rest)
 	case p.upgrade != nil:
-		res, err = p.copyBoth(p.up.Endpoint, rest)
+		res, err = p.copyBoth(p.unstamped(), rest)
+	case p.e.deps.Table().Served[p.port].HTTP:
+		res, err = p.e.pipes.spliceFiltered(p.client, p.unstamped(), rest)
 	default:
 		res, err = p.e.pipes.splice(p.client, p.up.Endpoint, rest)
 	}

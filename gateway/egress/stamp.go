@@ -11,21 +11,27 @@ import (
 )
 
 // stamped is the connection to a pod that gets the caller header.
-func (p *passage) stamped() io.ReadWriteCloser {
-	e, self, caller := p.e, p.rec.Cluster, p.grant.CurrentCaller
-	return httpproxy.NewStampedConn(p.up.Endpoint, self, caller, func(error) {
-		e.deps.Recorder.Refusals().Closed(telemetry.Egress, p.port, self, caller(), telemetry.ReasonUnstampable)
-	})
+func (p *passage) stamped() tunnel.Local {
+	return httpproxy.NewStampedConn(p.up.Endpoint, p.rec.Cluster, p.grant.CurrentCaller, p.countUnstampable)
+}
+
+// unstamped is the connection to a pod of an HTTP port that gets no caller header, not even the client's.
+func (p *passage) unstamped() tunnel.Filter {
+	return httpproxy.NewUnstampedConn(p.up.Endpoint, p.countUnstampable)
+}
+
+func (p *passage) countUnstampable(error) {
+	p.e.deps.Recorder.Refusals().Closed(telemetry.Egress, p.port, p.rec.Cluster, p.grant.CurrentCaller(), telemetry.ReasonUnstampable)
 }
 
 // copyBoth is pipes.splice where the bytes are read on their way. pod leads to the passage's endpoint.
-func (p *passage) copyBoth(pod io.ReadWriteCloser, first []byte) (tunnel.Result, error) {
+func (p *passage) copyBoth(pod tunnel.Local, first []byte) (tunnel.Result, error) {
 	var wg sync.WaitGroup
 	var sent int64
 	var outErr error
 	wg.Go(func() {
 		sent, outErr = io.Copy(pod, io.MultiReader(bytes.NewReader(first), p.local()))
-		outErr = halfClose(p.up.Endpoint, p.local(), outErr)
+		outErr = halfClose(pod, p.local(), outErr)
 	})
 	received, err := io.Copy(p.local(), pod)
 	err = halfClose(p.local(), p.up.Endpoint, err)

@@ -190,20 +190,25 @@ func (g *Ingress) reviewCaller(s *tunnel.Stream) {
 	}
 }
 
-// stamped returns the connection to a pod as a client's bytes must reach it: with the caller header, if the
-// access rules ask for it.
-func (g *Ingress) stamped(pod *socket.Conn, c *call) tunnel.Local {
-	if !g.deps.Calls.Stamps(&c.Grant) {
+// stamped returns the connection to a pod as a client's bytes must reach it: on an HTTP port without the client's
+// caller header, and with ours if the access rules ask for it.
+func (g *Ingress) stamped(pod *socket.Conn, c *call, http bool) tunnel.Local {
+	stamps := g.deps.Calls.Stamps(&c.Grant)
+	if !stamps && !http {
 		return pod
 	}
 	port, cluster, caller, from := c.Port, c.Cluster, c.CurrentCaller, c.Stream
-	return httpproxy.NewStampedConn(pod, cluster, caller, func(err error) {
+	refused := func(err error) {
 		g.deps.Recorder.Refusals().Closed(telemetry.Ingress, port, cluster, caller(), telemetry.ReasonUnstampable)
 		g.deps.Log.Debug("connection closed", "service", port.String(), "error", err)
 		if from != nil {
 			from.Reset(tunnel.ErrDenied) // before the failed write can count against the pod
 		}
-	})
+	}
+	if stamps {
+		return httpproxy.NewStampedConn(pod, cluster, caller, refused)
+	}
+	return httpproxy.NewUnstampedConn(pod, refused)
 }
 
 // Callers lists them in order, each once.

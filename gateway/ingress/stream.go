@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -307,14 +309,22 @@ func (g *Ingress) open(ctx context.Context, c *call, served table.Served) (local
 	if reason != allowed {
 		return nil, nil, reason
 	}
-	local = g.stamped(pod, c)
+	local = g.stamped(pod, c, served.HTTP)
 	if f != nil {
 		pod.Delay(f.Wait, delayedBytes)
-		if local == tunnel.Local(pod) {
-			local = struct{ *socket.Conn }{pod} // a stream would read a bare socket past the delay
+		if direct, ok := local.(podSocket); ok {
+			local = struct{ podSocket }{direct} // a stream would read a socket that it recognizes past the delay
 		}
 	}
 	return local, pod, allowed
+}
+
+// podSocket is a connection to a pod, with or without a tunnel.Filter.
+type podSocket interface {
+	net.Conn
+	syscall.Conn
+	CloseWrite() error
+	SetLinger(seconds int) error
 }
 
 // admitProbe is the rest of admitStream for a drill's probe that no pod may see. It is taken if a client would be sent

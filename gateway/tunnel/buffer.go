@@ -60,7 +60,12 @@ type source struct {
 
 func newSource(local Local) *source {
 	s := &source{local: local}
-	s.socket, _ = local.(*socket.Conn)
+	switch local := local.(type) {
+	case *socket.Conn:
+		s.socket = local
+	case Filter:
+		s.socket = local.Socket()
+	}
 	return s
 }
 

@@ -148,6 +148,10 @@ func (s *Stream) drain() {
 	if s.delivering = false; s.ended {
 		s.inbox.Discard(s.inbox.Len())
 	}
+	if filter, ok := s.local.(Filter); ok && filter.Transparent() {
+		s.socket = filter.Socket()
+		s.local = s.socket
+	}
 	s.settle()
 }
 

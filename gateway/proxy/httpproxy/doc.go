@@ -18,5 +18,5 @@
 //  4. A request is sent again only from its beginning, and only while all that was read of it is kept.
 //  5. A response that breaks off is a reset to the client, never a shorter response.
 //  6. Behind Stamp or a StampedConn, every request has exactly one caller header, which is ours, and no
-//     such trailer.
+//     such trailer. Behind Unstamp or an UnstampedConn, no request has either.
 package httpproxy

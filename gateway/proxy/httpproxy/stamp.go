@@ -21,18 +21,22 @@ func isCallerHeader(name string) bool {
 		return false
 	}
 	for i := range len(name) {
-		c := name[i]
-		switch {
-		case 'A' <= c && c <= 'Z':
-			c += 'a' - 'A'
-		case (c < 'a' || c > 'z') && (c < '0' || c > '9'):
-			c = '-'
-		}
-		if c != callerField[i] {
+		if foldNameByte(name[i]) != callerField[i] {
 			return false
 		}
 	}
 	return true
+}
+
+// foldNameByte returns a letter in lower case, a digit as it is, and a hyphen for anything else.
+func foldNameByte(c byte) byte {
+	switch {
+	case 'A' <= c && c <= 'Z':
+		return c + 'a' - 'A'
+	case (c < 'a' || c > 'z') && (c < '0' || c > '9'):
+		return '-'
+	}
+	return c
 }
 
 // callerValue is a dictionary of RFC 8941. Neither a cluster's name nor a valid caller needs escaping.

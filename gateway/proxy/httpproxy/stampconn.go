@@ -16,9 +16,9 @@ import (
 )
 
 // ErrUnstampable ends a connection whose bytes could hide a forged caller header.
-var ErrUnstampable = errors.New("with callerHeader, a connection that is not forwarded request by request may carry only HTTP/1 and WebSocket")
+var ErrUnstampable = errors.New("the connection could hide a forged caller header")
 
-// maxStampedHead bounds a head on a StampedConn.
+// maxStampedHead bounds a head on a StampedConn or an UnstampedConn.
 const maxStampedHead = 128 << 10
 
 // StampedConn is Stamp for a client's own connection to a pod: it finds the HTTP/1 requests in what is
@@ -93,7 +93,7 @@ func (c *StampedConn) scanHead(p []byte) (out []byte, n int, err error) {
 	end := http1.HeadLen(c.head[skip:], max(before-skip, 0))
 	switch protocol := classify(c.head); {
 	case protocol == HTTP2, protocol == Opaque:
-		return nil, 0, errors.New("the client sent HTTP/2, CONNECT or no HTTP")
+		return nil, 0, errors.New("with callerHeader it may carry only HTTP/1 and WebSocket, and the client sent HTTP/2, CONNECT or no HTTP")
 	case end > maxStampedHead, end == 0 && len(c.head) > maxStampedHead:
 		return nil, 0, errHeadTooLarge
 	case end == 0:

@@ -63,6 +63,9 @@ func NewRedactor(length int64, drop func(name string) bool) Redactor {
 // Done says whether the body has ended.
 func (r *Redactor) Done() bool { return r.body.Done() }
 
+// Held returns the beginning of a trailer line that Scan has taken, and has not returned yet.
+func (r *Redactor) Held() []byte { return r.line }
+
 // Scan is Body.Scan, and also returns what is to be forwarded in place of p[:n].
 func (r *Redactor) Scan(p []byte) (out []byte, n int, err error) {
 	defer panics.Recover(panics.HTTP1, &err)
