@@ -19,6 +19,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore/admin"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/federation/trust/pki"
 )
 
@@ -48,8 +49,8 @@ production, use your own CAs. The command writes these files to --out:
   store-ca.crt, store-ca.key   the policy store's CA
   store/                       the store's server certificate: tls.crt, tls.key, ca.crt
   CLUSTER.yaml                 two Secrets to apply in that cluster: causeway-ca, an
-                               intermediate CA for cert-manager, and causeway-store, its
-                               client certificate for the store
+                               intermediate CA that can sign only for that cluster, and
+                               causeway-store, its client certificate for the store
 
 Existing files are kept. Run the command again with another name in --clusters to add a
 cluster, or in --store-host to add a name to the store's certificate. Do not copy
@@ -166,7 +167,7 @@ func (c *certs) cluster(name string, root, store *pki.Authority, made *[]string)
 	if exists(filepath.Join(c.out, file)) {
 		return nil
 	}
-	intermediate, err := root.Intermediate(name + " intermediate")
+	intermediate, err := root.Intermediate(name+" intermediate", identity.BoundUnit(federation.ClusterName(name)))
 	if err != nil {
 		return err
 	}

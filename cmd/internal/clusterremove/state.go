@@ -156,8 +156,8 @@ func (s state) todo() (out []string) {
 	add(s.in(explain.RemovalAway) != "", "The operator of %s does not reach the policy store. Its gateways accept %s until it does.", s.in(explain.RemovalAway), s.Cluster)
 	add(len(s.dependents) > 0, "The admissions of %s have ended. Remove those clusters too, or let them leave and join again.", strings.Join(s.dependents, ", "))
 	own := s.TrustDomain == string(federation.ClusterTrustDomain(s.spec.Federation, federation.ClusterName(s.Cluster)))
-	add(len(s.SharesDomainWith) > 0, "Its CA can still sign for %s, which share the trust domain %s. If it was compromised, replace that\n"+
-		"    domain's root: docs/reference/trust.md", strings.Join(s.SharesDomainWith, ", "), s.TrustDomain)
+	add(len(s.SharesDomainWith) > 0, "Its CA can still sign for %s, which share the trust domain %s, unless it is bound to its cluster. If it\n"+
+		"    is not, and was compromised, replace that domain's root: docs/reference/trust.md#a-shared-trust-domain", strings.Join(s.SharesDomainWith, ", "), s.TrustDomain)
 	add(len(s.SharesDomainWith) == 0 && !own && s.TrustDomain != "", "Its CA can still sign other names in the trust domain %s. Delete that domain from spec.trustBundles of every member.", s.TrustDomain)
 	return out
 }

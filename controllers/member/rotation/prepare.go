@@ -123,8 +123,11 @@ func (r *round) prepareRoot(ctx context.Context, root *x509.Certificate) (err er
 	return r.checkUnused(next)
 }
 
-// checkUnused refuses a chain that members would refuse once the old keys are retired.
+// checkUnused refuses a chain that members would refuse, now or once the old keys are retired.
 func (r *round) checkUnused(next []*x509.Certificate) error {
+	if err := identity.CheckBinding(r.view.Self, next); err != nil {
+		return refuse("%v: give this cluster's own CA", err)
+	}
 	for _, c := range next {
 		if key := identity.KeyOf(c); slices.Contains(r.rotation.OldKeys, key) || slices.Contains(r.keys().RetiredCAs, key) {
 			return refuse("the key of %q is in use, or was retired: give a CA with a new key", c.Subject.CommonName)

@@ -40,7 +40,8 @@ const (
 const blockRetiring, blockRetired, headerCluster, headerKey = "RETIRING KEY", "RETIRED KEY", "Cluster", "Key"
 
 // Mark returns the text that, appended to a trust domain's bundle, gives a key a state. It holds only
-// for the certificates of one cluster, so that no cluster can retire another's keys.
+// for the certificates of one cluster, and for all that an intermediate named after that cluster has signed, so that no
+// cluster can retire another's keys.
 func Mark(cluster federation.ClusterName, key KeyID, state KeyState) []byte {
 	block := pem.Block{Type: blockRetiring, Headers: map[string]string{headerCluster: string(cluster), headerKey: string(key)}}
 	if state == KeyRetired {
@@ -86,7 +87,12 @@ func (m *material) keyState(chain []*x509.Certificate) KeyState {
 		return KeyInUse // verification refuses it
 	}
 	of := func(c *x509.Certificate) KeyState {
-		return m.marks.states[markedKey{id.TrustDomain, id.Cluster, KeyOf(c)}]
+		key := KeyOf(c)
+		state := m.marks.states[markedKey{id.TrustDomain, id.Cluster, key}]
+		if owner, named := namedAfter(c); named {
+			state = max(state, m.marks.states[markedKey{id.TrustDomain, owner, key}])
+		}
+		return state
 	}
 	state := KeyInUse
 	chain = chain[:min(len(chain), maxChain)]
@@ -128,7 +134,7 @@ func VerifySigner(td federation.TrustDomain, bundle []byte, chain []*x509.Certif
 	if err != nil {
 		return ID{}, err
 	}
-	return id, m.checkRetired(chain)
+	return id, m.checkSigners(id.Cluster, chain)
 }
 
 // Digest identifies a set of bundles, so that two processes can tell whether they hold the same.

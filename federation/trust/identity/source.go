@@ -250,7 +250,7 @@ func (s *Source) VerifyRested(chain []*x509.Certificate) (ID, error) {
 	m := s.current.Load()
 	id, err := verifyRested(chain, m.bundles, time.Now())
 	if err == nil {
-		err = m.checkRetired(chain)
+		err = m.checkSigners(id.Cluster, chain)
 	}
 	if err != nil {
 		return ID{}, err

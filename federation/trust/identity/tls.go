@@ -113,7 +113,7 @@ func (m *material) verify(chain []*x509.Certificate) (proof, error) {
 		err = m.checkExclusive(id)
 	}
 	if err == nil {
-		err = m.checkRetired(chain)
+		err = m.checkSigners(id.Cluster, chain)
 	}
 	return proof{id: id, until: firstExpiry(verified)}, err
 }

@@ -51,6 +51,7 @@ type Authority struct {
 type Subject struct {
 	CommonName    string
 	Organizations []string // Kubernetes reads them as groups
+	Units         []string // organizational units
 	DNSNames      []string
 	Addrs         []netip.Addr
 	URIs          []string // SPIFFE IDs
@@ -70,7 +71,7 @@ func NewAuthority(commonName string) (*Authority, error) {
 
 // NewAuthorityFor makes a root that lives for validity, as does what it issues.
 func NewAuthorityFor(commonName string, validity time.Duration) (*Authority, error) {
-	return newAuthority(commonName, nil, validity)
+	return newAuthority(Subject{CommonName: commonName}, nil, validity)
 }
 
 // Ends is when the authority does, and with it all that it has issued.
@@ -89,17 +90,17 @@ func Load(certPEM, keyPEM []byte) (*Authority, error) {
 	return &Authority{CertPEM: certPEM, KeyPEM: keyPEM, Validity: DefaultValidity, cert: pair.Leaf, key: key}, nil
 }
 
-// Intermediate makes an authority below this one. It may not make further ones.
-func (a *Authority) Intermediate(commonName string) (*Authority, error) {
-	return newAuthority(commonName, a, a.Validity)
+// Intermediate makes an authority below this one, with organizational units in its subject. It may not make further ones.
+func (a *Authority) Intermediate(commonName string, units ...string) (*Authority, error) {
+	return newAuthority(Subject{CommonName: commonName, Units: units}, a, a.Validity)
 }
 
-func newAuthority(commonName string, parent *Authority, validity time.Duration) (*Authority, error) {
+func newAuthority(s Subject, parent *Authority, validity time.Duration) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	t, err := template(Subject{CommonName: commonName}, validity, parent)
+	t, err := template(s, validity, parent)
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +113,7 @@ func newAuthority(commonName string, parent *Authority, validity time.Duration) 
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, signer, key.Public(), signerKey)
 	if err != nil {
-		return nil, fmt.Errorf("signing authority %s: %w", commonName, err)
+		return nil, fmt.Errorf("signing authority %s: %w", s.CommonName, err)
 	}
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -153,7 +154,7 @@ func template(s Subject, validity time.Duration, parent *Authority) (*x509.Certi
 	}
 	t := &x509.Certificate{
 		SerialNumber: serial,
-		Subject:      pkix.Name{CommonName: s.CommonName, Organization: s.Organizations},
+		Subject:      pkix.Name{CommonName: s.CommonName, Organization: s.Organizations, OrganizationalUnit: s.Units},
 		NotBefore:    time.Now().Add(-backdate),
 		NotAfter:     time.Now().Add(validity),
 		DNSNames:     s.DNSNames,

@@ -18,6 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/member/federation/internal/settings"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 
 // keyPair is a certificate, its key and the CAs to trust, in PEM.
@@ -102,6 +103,10 @@ func (is *Issuance) operatorSecret(ctx context.Context, want identity.ID, ownBun
 	if has := own(probe); want != has {
 		return out, finding.False(api.ReasonCertificateNotReady, fmt.Sprintf(
 			"%s still holds a certificate for %s: waiting for one for %s", name, has, want)), nil
+	}
+	if err := identity.CheckBinding(want.Cluster, rotation.Certificates(out.cert)); err != nil {
+		return out, finding.False(api.ReasonIdentityInvalid, fmt.Sprintf(
+			"%s: %v: give the issuer this cluster's own CA, and delete this Secret and %s, so that cert-manager issues them again", name, err, api.CertificateGateway)), nil
 	}
 	if err := probe.SetBundle(want.TrustDomain, out.ca); err != nil {
 		return out, finding.False(api.ReasonIdentityInvalid, fmt.Sprintf(
