@@ -1509,7 +1509,7 @@ spec:
                     bundle:
                       description: |-
                         bundle holds the CA certificates of the member's trust domain, as PEM. Default: its entry in
-                        trustBundles.
+                        trustBundles. In a shared trust domain, it counts only if trustDomain is set.
                       maxLength: 65536
                       type: string
                       x-kubernetes-validations:
@@ -1527,8 +1527,8 @@ spec:
                         rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                     trustDomain:
                       description: |-
-                        trustDomain is the member's trust domain. Default: this cluster's. With the built-in store
-                        and a trust domain for each cluster, the default is the one that the member was admitted with.
+                        trustDomain is the member's trust domain. Default: this cluster's. If that is named after this
+                        cluster, the default is the domain that is named after the member.
                       maxLength: 255
                       type: string
                       x-kubernetes-validations:
@@ -1645,7 +1645,7 @@ spec:
               conditions:
                 description: |-
                   conditions are Ready, IdentityReady, PolicyStoreReady, GossipReady, GatewaysReady,
-                  GatewaysReachable, Registered, CertificatesFresh and SafeToUninstall and, where they apply,
+                  GatewaysReachable, Registered, CRDsInstalled, CertificatesFresh and SafeToUninstall and, where they apply,
                   Joined, MembersAccepted, SafeToRebuild, DNSReady, DefaultsAccepted and ExportersAccepted.
                 items:
                   description: Condition contains details for one aspect of the current

@@ -369,15 +369,15 @@ type Seed struct {
 	// +kubebuilder:validation:MaxItems=16
 	Addresses []Address `json:"addresses"`
 
-	// trustDomain is the member's trust domain. Default: this cluster's. With the built-in store
-	// and a trust domain for each cluster, the default is the one that the member was admitted with.
+	// trustDomain is the member's trust domain. Default: this cluster's. If that is named after this
+	// cluster, the default is the domain that is named after the member.
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9._-]*$')",message="a seed's trustDomain must be a SPIFFE trust domain without the scheme"
 	TrustDomain string `json:"trustDomain,omitempty"`
 
 	// bundle holds the CA certificates of the member's trust domain, as PEM. Default: its entry in
-	// trustBundles.
+	// trustBundles. In a shared trust domain, it counts only if trustDomain is set.
 	// +optional
 	// +kubebuilder:validation:MaxLength=65536
 	// +kubebuilder:validation:XValidation:rule="size(self) == 0 || self.contains('-----BEGIN CERTIFICATE-----')",message="a seed's bundle must be PEM with at least one CERTIFICATE block"

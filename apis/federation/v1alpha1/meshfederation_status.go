@@ -11,7 +11,7 @@ type MeshFederationStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 
 	// conditions are Ready, IdentityReady, PolicyStoreReady, GossipReady, GatewaysReady,
-	// GatewaysReachable, Registered, CertificatesFresh and SafeToUninstall and, where they apply,
+	// GatewaysReachable, Registered, CRDsInstalled, CertificatesFresh and SafeToUninstall and, where they apply,
 	// Joined, MembersAccepted, SafeToRebuild, DNSReady, DefaultsAccepted and ExportersAccepted.
 	// +optional
 	// +listType=map
