@@ -10,7 +10,7 @@ import (
 func TestASeedWithOnlyAddressesLeavesItsAdmissionInForce(t *testing.T) {
 	own := federation.ClusterTrustDomain("prod", "us-east")
 	s := Settings{
-		Federation: "prod", Cluster: "us-east", TrustDomain: own, StoreServerName: federation.StoreServerName("prod"),
+		Federation: "prod", Cluster: "us-east", TrustDomain: own,
 		Bundles: map[federation.TrustDomain][]byte{own: []byte("root")}, Seeds: []Seed{{Cluster: "eu-west", Addresses: []string{"192.0.2.1:15443"}}},
 	}
 	spec := reconcile.Spec{Federation: s.Federation, Bundles: s.Bundles, Domains: s.domains()}

@@ -74,7 +74,7 @@ type Settings struct {
 // Seed is a member whose gateways can be reached before the store was read.
 type Seed struct {
 	Cluster     federation.ClusterName
-	TrustDomain federation.TrustDomain // empty means our own
+	TrustDomain federation.TrustDomain // empty means our own, or the one named after Cluster if ours is named after us
 	Addresses   []string
 }
 
@@ -168,8 +168,8 @@ func (s Settings) seedPeers() map[federation.ClusterName][]string {
 func (s Settings) seedDomain(c federation.ClusterName) (federation.TrustDomain, bool) {
 	for _, seed := range s.Seeds {
 		if seed.Cluster == c {
-			// The members of a built-in store have joined by token, and another domain would void their admissions.
-			if seed.TrustDomain == "" && s.StoreServerName != "" && s.TrustDomain == federation.ClusterTrustDomain(s.Federation, s.Cluster) {
+			// No other cluster can have a domain that is named after this one.
+			if seed.TrustDomain == "" && s.TrustDomain == federation.ClusterTrustDomain(s.Federation, s.Cluster) {
 				return federation.ClusterTrustDomain(s.Federation, c), true
 			}
 			if seed.TrustDomain == "" {

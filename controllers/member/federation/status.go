@@ -71,6 +71,10 @@ func (w *statusWriter) update(ctx context.Context, f *api.MeshFederation, config
 	if unready := w.declared(f, view); ready.OK {
 		ready = cmp.Or(unready, ready)
 	}
+	// An ignored bundle explains why no peer answers. Without an identity, this cluster's own roots are unknown.
+	if why := settings.IgnoredBundle(f, &config.settings); why != "" && config.identityReady.OK {
+		ready = finding.False(api.ReasonInvalidSpec, why)
+	}
 	if config.refused != nil {
 		ready = finding.False(api.ReasonInvalidSpec, config.refused.Error()+"; the previous settings stay in force")
 	}

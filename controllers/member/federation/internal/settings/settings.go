@@ -6,12 +6,15 @@ import (
 	"bytes"
 	"cmp"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/trust/identity"
+	"github.com/causeway-mesh/causeway/federation/trust/rotation"
 )
 
 // FromSpec returns the settings that follow from the spec alone. instance is the default of spec.cluster.instanceID.
@@ -39,15 +42,35 @@ func FromSpec(f *api.MeshFederation, instance string) engine.Settings {
 			one.Addresses = append(one.Addresses, WithPort(string(a), 0)) // spec.gateway.port applies only to this cluster
 		}
 		s.Seeds = append(s.Seeds, one)
-		if seed.Bundle != "" {
-			td := one.TrustDomain
-			if td == "" {
-				td = s.TrustDomain
-			}
+		if td := bundleDomain(&s, seed); td != "" {
 			Trust(&s, td, []byte(seed.Bundle))
 		}
 	}
 	return s
+}
+
+// bundleDomain returns the trust domain that a seed's bundle holds roots of, or "" if there is none. That is never this
+// cluster's by default, because such a root can sign for this cluster.
+func bundleDomain(s *engine.Settings, seed api.Seed) federation.TrustDomain {
+	switch {
+	case seed.Bundle == "":
+		return ""
+	case seed.TrustDomain == "" && s.TrustDomain == federation.ClusterTrustDomain(s.Federation, s.Cluster):
+		return federation.ClusterTrustDomain(s.Federation, federation.ClusterName(seed.Cluster))
+	}
+	return federation.TrustDomain(seed.TrustDomain)
+}
+
+// IgnoredBundle gives cause and remedy if a seed's bundle has a root that s does not trust, and else "".
+func IgnoredBundle(f *api.MeshFederation, s *engine.Settings) string {
+	trusted := rotation.KeysOf(rotation.Certificates(s.Bundles[s.TrustDomain]))
+	untrusted := func(key identity.KeyID) bool { return !slices.Contains(trusted, key) }
+	for _, seed := range f.Spec.Seeds {
+		if bundleDomain(s, seed) == "" && slices.ContainsFunc(rotation.KeysOf(rotation.Certificates([]byte(seed.Bundle))), untrusted) {
+			return "the bundle of the seed " + seed.Cluster + " is not trusted, because the seed has no trustDomain: set the one that these roots belong to, or remove the bundle"
+		}
+	}
+	return ""
 }
 
 // authority copies spec.authority into s. If it is unset, every member may write policies, and the spec vouches for no cluster's location.
