@@ -14,6 +14,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/dynamic"
@@ -23,10 +24,12 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 	"sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/causeway-mesh/causeway/controllers/runtime/compact"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 	"github.com/causeway-mesh/causeway/controllers/runtime/leadership"
 	"github.com/causeway-mesh/causeway/controllers/runtime/lenient"
 	"github.com/causeway-mesh/causeway/controllers/runtime/slicewatch"
@@ -103,7 +106,7 @@ func (r *Runner) Superseded(epoch uint64) { r.elector.Superseded(epoch) }
 // QueryDNS resolves the zone clusterset.local through the cluster's DNS now. Any goroutine may call it.
 func (r *Runner) QueryDNS(ctx context.Context) (explain.DNS, error) { return r.deps.dns.Query(ctx) }
 
-// Ready returns what keeps the controllers from starting, such as a missing CRD or permission. A
+// Ready returns what keeps the controllers from starting, such as a missing permission. A
 // standby is ready. Any goroutine may call it.
 func (r *Runner) Ready() error {
 	if err := r.blocked.Load(); err != nil {
@@ -209,7 +212,11 @@ func (r *Runner) runTerm(ctx context.Context, kube kubernetes.Interface, options
 
 func managerOptions(informers lenient.Informers) ctrl.Options {
 	return ctrl.Options{
-		Scheme:     informers.Scheme,
+		Scheme: informers.Scheme,
+		MapperProvider: func(config *rest.Config, c *http.Client) (meta.RESTMapper, error) {
+			discovered, err := apiutil.NewDynamicRESTMapper(config, c)
+			return kinds.Mapper(discovered), err
+		},
 		Cache:      cache.Options{NewInformer: informers.New},
 		NewCache:   compact.NewCache,
 		Metrics:    server.Options{BindAddress: "0"},                 // served on the admin address

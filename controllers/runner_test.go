@@ -23,7 +23,7 @@ import (
 func TestRunnerWaitsForItsCRDsThenLeadsAndHandsOver(t *testing.T) {
 	testneed.Require(t, testneed.Assets())
 	ctrl.SetLogger(logr.Discard())
-	apiserver, err := controllertest.Start(controllertest.Causeway)
+	apiserver, err := controllertest.Start(controllertest.MCS)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestRunnerWaitsForItsCRDsThenLeadsAndHandsOver(t *testing.T) {
 	first, stop := start("op-1")
 	controllertest.Await(t, "the missing CRD to be named", func() bool {
 		err := first.Ready()
-		return err != nil && strings.Contains(err.Error(), "serviceexports")
+		return err != nil && strings.Contains(err.Error(), "meshfederations")
 	})
 	if err := crds.Apply(t.Context(), apiserver.Client, t.Logf); err != nil {
 		t.Fatal(err)

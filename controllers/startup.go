@@ -18,7 +18,7 @@ const (
 	maxEventBytes = 1000
 )
 
-// awaitPreflight waits until the cluster has the CRDs and permissions that the controllers need, or ctx ends.
+// awaitPreflight waits until the cluster has the CRD of MeshFederation and the permissions that the controllers need, or ctx ends.
 // Meanwhile Ready, the log and an event on the pod say what is missing, which is easier to diagnose than a crash loop.
 func (r *Runner) awaitPreflight(ctx context.Context, client kubernetes.Interface) {
 	reported := ""

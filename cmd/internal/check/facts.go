@@ -12,8 +12,8 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/platform"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
-	"github.com/causeway-mesh/causeway/controllers/setup/preflight"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/explain"
@@ -42,7 +42,7 @@ type Facts struct {
 	Now        time.Time
 	ClockAhead time.Duration
 
-	Kinds       Fact[preflight.Absent]
+	Kinds       Fact[kinds.Absent]
 	CertManager Fact[bool]
 	Federations Fact[[]api.MeshFederation]
 	// CertManagerStopped is preflight.CertManagerStopped.

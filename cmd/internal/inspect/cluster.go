@@ -36,6 +36,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/check"
 	"github.com/causeway-mesh/causeway/cmd/internal/platform"
 	"github.com/causeway-mesh/causeway/config"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 	"github.com/causeway-mesh/causeway/controllers/setup/clusterdns"
 	"github.com/causeway-mesh/causeway/controllers/setup/preflight"
 	"github.com/causeway-mesh/causeway/federation"
@@ -101,7 +102,7 @@ func (c *Cluster) Gather(ctx context.Context, o Options) (*check.Facts, error) {
 	}
 	// Each goroutine writes fields of its own.
 	var all sync.WaitGroup
-	all.Go(func() { f.Kinds = check.Read(preflight.AbsentKinds(ctx, c.kube)) })
+	all.Go(func() { f.Kinds = check.Read(kinds.FindAbsent(ctx, c.kube.Discovery())) })
 	all.Go(func() { f.CertManager = check.Read(c.serves(ctx, certmanager.SchemeGroupVersion)) })
 	all.Go(func() { f.CertManagerStopped = check.Read(preflight.CertManagerStopped(ctx, c.kube, f.Now)) })
 	all.Go(func() { f.Rivals = platform.Rivals(ctx, c.kube) })

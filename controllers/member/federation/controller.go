@@ -10,6 +10,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -98,7 +99,10 @@ func NewController(d Deps) *Controller {
 func (c *Controller) Name() string { return "federation" }
 
 // Register adds the controller to mgr.
-func (c *Controller) Register(mgr ctrl.Manager) error {
+func (c *Controller) Register(mgr ctrl.Manager) (err error) {
+	if c.status.crds.server, err = discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient()); err != nil {
+		return err
+	}
 	everywhere := false // standbys configure their engines too
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&api.MeshFederation{}).

@@ -25,6 +25,7 @@ type statusWriter struct {
 	now           func() time.Time
 	dnsResult     func() *metav1.Condition // see WithDNS
 	membersResult func() *metav1.Condition // see WithMembers
+	crds          crdsReporter
 
 	// reasons are those of the verdicts in status.members.
 	reasons map[federation.ClusterName]string
@@ -54,6 +55,7 @@ func (w *statusWriter) update(ctx context.Context, f *api.MeshFederation, config
 	gateways.Reachable.Write(f, api.ConditionGatewaysReachable)
 	w.expiry(f)
 	w.dns(f)
+	w.crds.write(ctx, f, w.now())
 	w.members(f, view)
 	safeToUninstall(f, view, config.store)
 	w.storeProven(f, view.Store)
@@ -165,10 +167,11 @@ func gossipFinding(v *reconcile.View) finding.Finding {
 func summary(f *api.MeshFederation) finding.Finding {
 	for _, kind := range []string{
 		api.ConditionIdentityReady, api.ConditionJoined, api.ConditionPolicyStoreReady, api.ConditionRegistered, api.ConditionGatewaysReady, api.ConditionGossipReady,
+		api.ConditionCRDsInstalled,
 	} {
 		one := meta.FindStatusCondition(f.Status.Conditions, kind)
-		if kind == api.ConditionJoined && (one == nil || one.Status == metav1.ConditionUnknown) {
-			continue // it waits for one of the others, which says why
+		if one == nil || kind == api.ConditionJoined && one.Status == metav1.ConditionUnknown {
+			continue // Joined waits for one of the others, which says why
 		}
 		if one.Status != metav1.ConditionTrue {
 			return finding.Finding{Pending: one.Status == metav1.ConditionUnknown, Reason: one.Reason, Message: kind + ": " + one.Message}

@@ -29,6 +29,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 )
 
 // Decode fills a typed object. Unlike runtime's converter it fails for an integer that overflows.
@@ -47,12 +48,12 @@ type Informers struct {
 	Log    *slog.Logger
 }
 
-// New is a value for cache.Options.NewInformer.
+// New is a value for cache.Options.NewInformer. The informers of custom kinds are kinds.Optional.
 func (i Informers) New(typed toolscache.ListerWatcher, empty runtime.Object, resync time.Duration, indexers toolscache.Indexers) toolscache.SharedIndexInformer {
 	if gvk, err := apiutil.GVKForObject(empty, i.Scheme); err == nil && (gvk.Group == api.GroupName || gvk.Group == mcs.GroupName) {
 		resource, _ := meta.UnsafeGuessKindToResource(gvk) // right for these groups
 		s := &source{typed: toolscache.ToListerWatcherWithContext(typed), raw: i.Client.Resource(resource), empty: empty, log: i.Log}
-		typed = &toolscache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}
+		typed = &toolscache.ListWatch{ListWithContextFunc: kinds.Optional(resource.GroupResource(), s.list, i.Log), WatchFuncWithContext: s.watch}
 	}
 	return toolscache.NewSharedIndexInformer(typed, empty, resync, indexers)
 }

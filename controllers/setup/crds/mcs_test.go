@@ -16,7 +16,7 @@ import (
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
-	"github.com/causeway-mesh/causeway/controllers/setup/preflight"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -92,8 +92,8 @@ func TestOldMCSCRDsAreNamedAndUpgradedOnRequest(t *testing.T) {
 		t.Fatalf("Apply: %v", err)
 	}
 	controllertest.Await(t, "the operator's advice", func() bool {
-		err := preflight.Check(ctx, clientset, "causeway-system")
-		return err != nil && strings.Contains(err.Error(), imports+" as v1alpha1 but not as v1beta1: run `causeway-operator crds --upgrade-mcs`") && !strings.Contains(err.Error(), "config/crd")
+		absent, _ := kinds.FindAbsent(ctx, clientset.Discovery())
+		return strings.Contains(absent.String(), imports+" as v1alpha1 but not as v1beta1: run `causeway-operator crds --upgrade-mcs`") && len(absent.Missing) == 0
 	})
 	stored := &mcsalpha.ServiceImport{
 		ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceDefault, Name: "web"},
@@ -102,7 +102,10 @@ func TestOldMCSCRDsAreNamedAndUpgradedOnRequest(t *testing.T) {
 	controllertest.Create(t, c, stored)
 
 	upgrade()
-	controllertest.Await(t, "the operator's start", func() bool { return preflight.Check(ctx, clientset, "causeway-system") == nil })
+	controllertest.Await(t, "every kind", func() bool {
+		absent, err := kinds.FindAbsent(ctx, clientset.Discovery())
+		return err == nil && absent.String() == ""
+	})
 	var beta mcs.ServiceImport
 	controllertest.Await(t, "the stored object as v1beta1", func() bool { return c.Get(ctx, client.ObjectKeyFromObject(stored), &beta) == nil })
 	want := mcs.ServiceImportSpec{Type: mcs.ClusterSetIP, IPs: []string{"192.0.2.1"}, Ports: []mcs.ServicePort{{Name: "http", Port: 80, Protocol: "TCP"}}}

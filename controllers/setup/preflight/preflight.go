@@ -1,9 +1,9 @@
 // Package preflight looks whether the operator can work in its cluster before the
-// controllers start: are the kinds there, and may it do what it must?
+// controllers start: is the kind MeshFederation there, and may it do what it must?
 //
 // It owns the list of what is needed and the words that say what to do. It leaves
-// to the caller when to look again, and to controllers/member/federation the kinds of
-// cert-manager, whose absence is a condition and stops nothing.
+// to the caller when to look again, and to controllers/member/federation all other
+// kinds, whose absence is a condition and stops nothing.
 //
 // Any goroutine.
 //
@@ -24,11 +24,11 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/kubernetes"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 )
 
 // kind is one that the controllers watch, with the right that they need most.
@@ -38,7 +38,7 @@ type kind struct {
 	verb                     string
 }
 
-func kinds(namespace string) []kind {
+func neededKinds(namespace string) []kind {
 	own, multicluster := api.GroupVersion, mcs.SchemeGroupVersion
 	return []kind{
 		{own.Group, own.Version, "meshfederations", "", "watch"},
@@ -57,19 +57,19 @@ func kinds(namespace string) []kind {
 	}
 }
 
-// Check returns nil when the controllers can start. The error has a line for each
-// missing kind and each missing right, and says what to do about it.
+// Check returns nil when the controllers can start. The error names the missing
+// kinds and rights, and says what to do about it.
 func Check(ctx context.Context, client kubernetes.Interface, namespace string) error {
-	absent, err := AbsentKinds(ctx, client)
+	absent, err := kinds.FindAbsent(ctx, client.Discovery())
 	if err != nil {
 		return unansweredError{err}
 	}
 	// A review is a write, which webhooks may delay. In a row they would add up.
-	needed := kinds(namespace)
+	needed := neededKinds(namespace)
 	forbidden := make([]string, len(needed))
 	var reviews errgroup.Group
 	for i, k := range needed {
-		if slices.Contains(absent.Missing, k.name()) || slices.Contains(absent.Outdated, k.name()) {
+		if absent.Has(k.name()) {
 			continue
 		}
 		reviews.Go(func() error {
@@ -84,7 +84,10 @@ func Check(ctx context.Context, client kubernetes.Interface, namespace string) e
 		return unansweredError{fmt.Errorf("asking the API server for the operator's rights: %w", err)}
 	}
 	forbidden = slices.DeleteFunc(forbidden, func(right string) bool { return right == "" })
-	return errors.Join(kindsMissing(absent.Missing), versionMissing(absent.Outdated), rightsMissing(forbidden))
+	if absent.Has(kinds.MeshFederations) {
+		err = errors.New(absent.String())
+	}
+	return errors.Join(err, rightsMissing(forbidden))
 }
 
 type unansweredError struct{ error }
@@ -94,38 +97,11 @@ func (e unansweredError) Unwrap() error { return e.error }
 // Unanswered reports whether an error of Check is a failed request, and no finding.
 func Unanswered(err error) bool { return errors.As(err, new(unansweredError)) }
 
-func kindsMissing(names []string) error {
-	if len(names) == 0 {
-		return nil
-	}
-	return fmt.Errorf("the API server does not know %s: install Causeway's CRDs (`kubectl apply --server-side -k config/crd`, or `causeway-operator crds`)", strings.Join(names, ", "))
-}
-
 func rightsMissing(rights []string) error {
 	if len(rights) == 0 {
 		return nil
 	}
 	return fmt.Errorf("the operator's ServiceAccount may not %s: apply config/rbac, or bind its ClusterRole and Role causeway-operator", strings.Join(rights, ", "))
-}
-
-// resources lists what a group version serves; nothing when there is none.
-func resources(ctx context.Context, client kubernetes.Interface, known map[string][]string, k kind) ([]string, error) {
-	version := metav1.GroupVersion{Group: k.group, Version: k.version}.String()
-	if served, asked := known[version]; asked {
-		return served, nil
-	}
-	list, err := discovery.ToDiscoveryInterfaceWithContext(client.Discovery()).ServerResourcesForGroupVersionWithContext(ctx, version)
-	if err != nil && !apierrors.IsNotFound(err) {
-		return nil, err
-	}
-	served := []string{}
-	if err == nil {
-		for _, r := range list.APIResources {
-			served = append(served, r.Name)
-		}
-	}
-	known[version] = served
-	return served, nil
 }
 
 // may asks whether the operator has a right. A cluster may withhold the question

@@ -46,10 +46,10 @@ func clientset(t *testing.T, user string) kubernetes.Interface {
 }
 
 // The order matters: kinds appear one after the other.
-func TestMissingKindsAreAllNamedUntilTheyAreThere(t *testing.T) {
+func TestOnlyAMissingMeshFederationKindStopsTheOperator(t *testing.T) {
 	admin := clientset(t, "")
 	err := Check(t.Context(), admin, namespace)
-	for _, name := range []string{"meshfederations.federation.causeway.dev", "effectivepolicies", "drains", "failoverdrills", "serviceexports.multicluster.x-k8s.io", "config/crd"} {
+	for _, name := range []string{"meshfederations.federation.causeway.dev", "accesspolicies", "effectivepolicies", "drains", "failoverdrills", "serviceexports.multicluster.x-k8s.io", "config/crd"} {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("no CRDs: %v, want %s named", err, name)
 		}
@@ -57,15 +57,8 @@ func TestMissingKindsAreAllNamedUntilTheyAreThere(t *testing.T) {
 	if err := server.Install(controllertest.Causeway); err != nil {
 		t.Fatal(err)
 	}
-	err = Check(t.Context(), admin, namespace)
-	if err == nil || strings.Contains(err.Error(), "meshfederations") || !strings.Contains(err.Error(), "serviceimports.multicluster.x-k8s.io") {
-		t.Errorf("without the MCS API: %v", err)
-	}
-	if err := server.Install(controllertest.MCS); err != nil {
-		t.Fatal(err)
-	}
 	if err := Check(t.Context(), admin, namespace); err != nil {
-		t.Errorf("all is there: %v", err)
+		t.Errorf("without the MCS API: %v", err)
 	}
 }
 
@@ -141,7 +134,7 @@ func TestSilentAPIServerIsNoFinding(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := Check(t.Context(), c, namespace); err == nil || strings.Contains(err.Error(), "does not know") || !strings.Contains(err.Error(), "asking the API server") {
+	if err := Check(t.Context(), c, namespace); err == nil || strings.Contains(err.Error(), "does not serve") || !strings.Contains(err.Error(), "asking the API server") {
 		t.Errorf("%v", err)
 	}
 }
