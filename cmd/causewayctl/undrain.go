@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/cmd/internal/amend"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 func undrainCommand(f *flags) *cobra.Command {
@@ -55,7 +57,7 @@ func undrain(ctx context.Context, f *flags, p place, ignoreNotFound bool) error 
 		return err
 	}
 	var list api.DrainList
-	if err := kube.List(ctx, &list); err != nil {
+	if err := kube.List(ctx, &list); err != nil && !meta.IsNoMatchError(err) { // drains outlive their CRD
 		return fmt.Errorf("reading the drains: %w", err)
 	}
 	var deleted []*api.Drain
@@ -87,7 +89,7 @@ func undrain(ctx context.Context, f *flags, p place, ignoreNotFound bool) error 
 		}
 	}
 	ended, err := takenBack(ctx, f, kube, deleted)
-	foreign, failure := undrainOthers(ctx, f, p, user, held == 0)
+	foreign, failure := undrainOthers(ctx, f, p, user, list.Items, held == 0)
 	if ended, err = append(ended, foreign...), errors.Join(err, failure); err == nil && held+len(foreign) == 0 && !ignoreNotFound {
 		err = errors.New("the federation has no active drain of exactly this target: list the drains with `causewayctl policy list`")
 	}
@@ -97,9 +99,9 @@ func undrain(ctx context.Context, f *flags, p place, ignoreNotFound bool) error 
 	return errors.Join(f.print(map[string][]string{"ended": ended}, func(io.Writer) {}), err)
 }
 
-// undrainOthers ends other authors' drains of a place, and returns their names. Unless needed is set, an operator
-// that cannot be asked is no error: the cluster's own drains need only its API server.
-func undrainOthers(ctx context.Context, f *flags, p place, user string, needed bool) (ended []string, err error) {
+// undrainOthers ends the drains of a place that have none of this cluster's objects, and returns their names. Unless needed
+// is set, an operator that cannot be asked is no error: the objects need only the API server.
+func undrainOthers(ctx context.Context, f *flags, p place, user string, objects []api.Drain, needed bool) (ended []string, err error) {
 	err = asAuthor(ctx, f, amendTimeout, func(ctx context.Context, a amend.Author) error {
 		now, err := a.Ask(ctx, "")
 		if err != nil && needed {
@@ -108,12 +110,10 @@ func undrainOthers(ctx context.Context, f *flags, p place, user string, needed b
 		}
 		var change federation.Amendment
 		var names []string
-		for _, v := range now.Values {
-			if v.Drain != nil && !now.Owns(v) && (place{region: v.Drain.Region, cluster: v.Drain.Cluster, zone: v.Drain.Zone, service: v.Drain.Service}) == p {
-				revocation := v.Revocation()
-				revocation.Account = user
-				change.Revoke, names = append(change.Revoke, revocation), append(names, v.Name)
-			}
+		for _, v := range withoutObject(now, p, objects) {
+			revocation := v.Revocation()
+			revocation.Account = user
+			change.Revoke, names = append(change.Revoke, revocation), append(names, v.Name)
 		}
 		if len(names) == 0 {
 			return nil
@@ -128,6 +128,14 @@ func undrainOthers(ctx context.Context, f *flags, p place, user string, needed b
 		return nil
 	})
 	return ended, err
+}
+
+// withoutObject returns the drains of a place that are another author's, or have outlived their CRD.
+func withoutObject(now explain.Authority, p place, objects []api.Drain) []explain.AuthoredValue {
+	return slices.DeleteFunc(slices.Clone(now.Values), func(v explain.AuthoredValue) bool {
+		hasObject := now.Owns(v) && slices.ContainsFunc(objects, func(d api.Drain) bool { return d.Name == v.Name })
+		return v.Drain == nil || hasObject || (place{region: v.Drain.Region, cluster: v.Drain.Cluster, zone: v.Drain.Zone, service: v.Drain.Service}) != p
+	})
 }
 
 // takenBack waits until the operator has let go of deleted drains, and returns those that held:

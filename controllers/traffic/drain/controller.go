@@ -12,6 +12,7 @@
 //  2. A drain's end is told by this cluster's clock alone: creation and now are its own.
 //  3. A drain is taken back before its object goes, unless the store does not answer for
 //     finalizer.WithdrawWithin; the sweep takes it back later then.
+//  4. A drain whose object goes with its CRD stays in force.
 package drain
 
 import (
@@ -21,6 +22,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -55,6 +57,8 @@ type Controller struct {
 	flow   *publish.Flow[*api.Drain]
 	// reader does not cache, once the controller is registered.
 	reader client.Reader
+	// server says whether the CRD is there; Register sets it.
+	server discovery.DiscoveryInterface
 	// applied has the UIDs of ended drains that manifests keep, by name.
 	applied sync.Map
 	// planned has the times at which windows were last planned, by UID.
@@ -73,8 +77,11 @@ func NewController(c client.Client, recorder events.EventRecorder, e Engine) *Co
 func (c *Controller) Name() string { return "drain" }
 
 // Register adds the controller to mgr.
-func (c *Controller) Register(mgr ctrl.Manager) error {
+func (c *Controller) Register(mgr ctrl.Manager) (err error) {
 	c.reader = mgr.GetAPIReader()
+	if c.server, err = discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient()); err != nil {
+		return err
+	}
 	return ctrl.NewControllerManagedBy(mgr).Named(c.Name()).
 		For(&api.Drain{}).
 		WatchesRawSource(trigger.Source(trigger.Config{Signal: c.engine, Requests: c.flow.Requests})).
@@ -111,7 +118,8 @@ func (c *Controller) kind() publish.Kind[*api.Drain] {
 		},
 		Stored: storedKeys,
 		Remove: func(ctx context.Context, view *reconcile.View, key types.NamespacedName) error {
-			return c.engine.RemoveDrain(ctx, idOf(view, key.Name))
+			_, err := c.end(ctx, view, key.Name)
+			return err
 		},
 	}
 }
@@ -124,18 +132,18 @@ func (c *Controller) withdraw(ctx context.Context, view *reconcile.View, drain *
 		return nil
 	}
 	ctx = audit.WithRequester(ctx, audit.Requester{Account: drain.Annotations[api.AnnotationEndedBy]})
-	if err := c.engine.RemoveDrain(ctx, idOf(view, drain.Name)); err != nil {
+	if ended, err := c.end(ctx, view, drain.Name); err != nil || !ended {
 		return err
 	}
 	c.events.Eventf(drain, nil, "Normal", "Undrained", "Undrain", "traffic comes back to %s", valueOf(view.Self, drain).Place())
 	return nil
 }
 
-// storedKeys lists this cluster's drains in the store.
+// storedKeys lists this cluster's drains in the store, except the kept ones.
 func storedKeys(view *reconcile.View) []types.NamespacedName {
 	var out []types.NamespacedName
 	for _, d := range view.Drains {
-		if d.ID.Origin == view.Self {
+		if d.ID.Origin == view.Self && !isKept(&d) {
 			out = append(out, types.NamespacedName{Name: d.ID.Name})
 		}
 	}
