@@ -30,7 +30,7 @@ type Finding struct {
 // FindingIDs stands for some findings: a hash of each one's source and time, separated by spaces.
 type FindingIDs string
 
-// PodSample stands for a port's endpoints: the lowest hashes of their addresses, separated by spaces.
+// PodSample stands for a port's endpoints: the lowest hashes of their addresses, separated by spaces. See destination.Sample.
 type PodSample string
 
 // DestinationState is what the findings on a cluster add up to.

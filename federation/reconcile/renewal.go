@@ -34,7 +34,7 @@ func (l *looks) renew(r *round, served map[federation.ServicePort]table.Served) 
 		pods, found := destination.Sample(served[port].Endpoints), l.found[port]
 		switch {
 		case len(look.Ports) == federation.MaxLookPorts:
-		case destination.Replaced(tested[port], pods):
+		case destination.MayBeReplaced(tested[port], pods):
 			if l.renewed == nil {
 				l.renewed = map[federation.ServicePort]federation.PodSample{}
 			}

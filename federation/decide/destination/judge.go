@@ -22,7 +22,7 @@ type finding struct {
 	federation.Finding
 	origin origin
 	source string
-	// old is true if all the pods sampled for the finding have since been replaced.
+	// old is true if the finding is Outdated.
 	old bool
 }
 
@@ -39,7 +39,7 @@ func Gather(members map[federation.ClusterName]federation.Member, presence map[f
 	add := func(f finding) { e.byPort[f.Service] = append(e.byPort[f.Service], f) }
 	for name := range runs {
 		for _, f := range runs[name].Findings {
-			add(finding{f, byDrill, "the drill " + name, Replaced(f.Pods, PodsOf(presence[f.Cluster].Moves, f.Service))})
+			add(finding{f, byDrill, "the drill " + name, Outdated(f, PodsOf(presence[f.Cluster].Moves, f.Service))})
 		}
 	}
 	for name := range presence {
