@@ -50,7 +50,7 @@ func readinessText(w io.Writer, answer []explain.Simulation) {
 	words := map[explain.Headroom]string{explain.HeadroomEnough: "yes", explain.HeadroomOver: "NO", explain.HeadroomOverWithUsers: "NOT with the lost clusters' users", explain.HeadroomUnknown: "unknown"}
 	for _, s := range answer {
 		for _, i := range s.Services {
-			if all = append(all, i); len(i.Broken) > 0 {
+			if all = append(all, i); i.Breaks() {
 				broken++
 			}
 			if !i.Proof.Proves() {

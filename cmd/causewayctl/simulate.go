@@ -18,7 +18,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// errBroken: a simulated loss leaves a service dark, or breaks its objectives. Exit code 2,
+// errBroken: a simulated loss is explain.Simulation.Broken. Exit code 2,
 // and no message: the simulation is one.
 var errBroken = errors.New("a loss would break something")
 
@@ -36,7 +36,8 @@ whether a cluster would be over capacity, the command needs the annotation
 endpoint-connections on the service's exports, or --load. Nothing is changed.
 
 Exits with 2 if a service that the loss affects would lose its last eligible endpoints,
-miss an objective, or move to a cluster that is known to fail. Exits with 1 on an error.
+miss an objective, or move to a cluster that is known to fail, or if its last drill for
+that loss has failed. Exits with 1 on an error.
 --each-region is meant for CI: it also exits with 2 if an availability objective cannot
 be checked because capacity or load is unknown. Its output ends with each service's
 standby clusters, their capacity, and the service's last drill.
@@ -165,7 +166,7 @@ func verdictText(s explain.Simulation) string {
 	broken, dark, unjudged := 0, 0, 0
 	for _, i := range s.Services {
 		switch {
-		case len(i.Broken) > 0:
+		case i.Breaks():
 			broken++
 		case len(i.DarkAlready) > 0:
 			dark++

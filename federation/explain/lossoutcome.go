@@ -34,7 +34,7 @@ func (t Tone) Worse(o Tone) Tone {
 // LossOutcome is the worst that a simulated loss does to a port. Later releases may add values.
 type LossOutcome string
 
-// The outcomes. Those from LossMissesObjectives on make a Simulation Broken.
+// The outcomes. Those from LossDrillFailed on make a Simulation Broken.
 const (
 	LossUnaffected       LossOutcome = "Unaffected"
 	LossFailsOver        LossOutcome = "FailsOver"
@@ -70,8 +70,8 @@ var lossOutcomes = []lossWords{
 	{LossStandbyDrained, ToneWarn, "Standby drained", "moves to a drained cluster", "move to drained clusters"},
 	{LossOverCapacity, ToneWarn, "Over capacity", "is over capacity", "are over capacity"},
 	{LossSheds, ToneWarn, "Sheds load", "sheds load", "shed load"},
-	{LossDrillFailed, ToneWarn, "Drill failed", "relies on a failover that failed its last drill", "rely on failovers that failed their last drills"},
-	{LossCheckFails, ToneWarn, "Standby fails its health check", "moves to a cluster that fails its health check", "move to clusters that fail their health checks"},
+	{LossDrillFailed, ToneBad, "Drill failed", "relies on a failover that failed its last drill", "rely on failovers that failed their last drills"},
+	{LossCheckFails, ToneBad, "Standby fails its health check", "moves to a cluster that fails its health check", "move to clusters that fail their health checks"},
 	{LossMissesObjectives, ToneBad, "Misses objectives", "misses its objectives", "miss their objectives"},
 	{LossStandbyFails, ToneBad, "Standby fails", "moves to a standby that is known to fail", "move to standbys that are known to fail"},
 	{LossDependency, ToneBad, "Loses a dependency", "loses a dependency", "lose a dependency"},
@@ -129,7 +129,7 @@ func (s *Simulation) Conclude(lost string, members map[federation.ClusterName]fe
 			gains[members[federation.ClusterName(cluster)].Region] += gain
 			moved += gain
 		}
-		s.Broken = s.Broken || len(i.Broken) > 0
+		s.Broken = s.Broken || i.Breaks()
 		unsure = unsure || i.Headroom == HeadroomUnknown || !i.Proof.Proves()
 	}
 	s.Headline = fmt.Sprintf("If %s is lost, %s.", lost, worst.words().clause(len(services[worst])))
@@ -142,6 +142,9 @@ func (s *Simulation) Conclude(lost string, members map[federation.ClusterName]fe
 	}
 	slices.SortStableFunc(s.Takeovers, func(a, b Takeover) int { return cmp.Compare(b.Share, a.Share) })
 }
+
+// Breaks says whether the port would fail after the loss, or would rely on something that has failed.
+func (i *Impact) Breaks() bool { return len(i.Broken) > 0 || i.Outcome.Tone() == ToneBad }
 
 func (w lossWords) clause(services int) string {
 	if w.outcome == LossUnaffected {

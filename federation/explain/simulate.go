@@ -36,7 +36,7 @@ type Simulation struct {
 	// Cluster answered: what it knows of the others is what was predicted from.
 	Cluster string   `json:"cluster"`
 	Lost    []string `json:"lost"`
-	// Broken: a service would go dark somewhere, or break its objectives.
+	// Broken: a service would go dark somewhere, break its objectives, or rely on a standby that has failed a check or a drill.
 	Broken bool `json:"broken"`
 	// Unjudged: a service promises an availability, and nobody can tell whether it is kept.
 	Unjudged bool     `json:"unjudged,omitempty"`

@@ -42,7 +42,7 @@ func TestWhatIfTellsTheStateOfTheStandby(t *testing.T) {
 		"healthy":         {func(*rig) {}, toneInfo, "1 service fails over and none is left unserved", "west", "move to west", true},
 		"answers 401":     {standbyAnswers401, toneBad, "1 service moves to a standby that is known to fail", "west (fails)", "status 401", true},
 		"fails its check": {func(r *rig) { r.failCheck("west") }, toneBad, "1 service is unserved", "None", "the health check fails in west", false},
-		"fails its check, as the home does": {func(r *rig) { r.failCheck("east-1"); r.failCheck("east-2"); r.failCheck("west") }, toneWarn,
+		"fails its check, as the home does": {func(r *rig) { r.failCheck("east-1"); r.failCheck("east-2"); r.failCheck("west") }, toneBad,
 			"1 service moves to a cluster that fails its health check", "west (fails its health check)", "every pod fails the health check", true},
 		"drained": {func(r *rig) {
 			r.in.Drains = []federation.Drain{{ID: federation.PolicyID{Origin: "eu", Name: "west"}, Region: "west"}}
