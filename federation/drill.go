@@ -225,6 +225,8 @@ type DrillRun struct {
 	// Began is the coordinator's clock, for people.
 	Began    time.Time      `json:"began"`
 	Readings []DrillReading `json:"readings"`
+	// Total sums up all readings, of which Readings may have only the worst. Read it through drill.Total.
+	Total DrillTotal `json:"total,omitzero"`
 	// Means are those by which gateways and operators have made the fault, by name.
 	Means []FaultMeans `json:"means"`
 	// Loads are the clusters that took over, and how full they were.
@@ -264,9 +266,11 @@ type DrillResult struct {
 	Began       time.Time     `json:"began"`
 	Phase       DrillPhase    `json:"phase"`
 	Reason      string        `json:"reason"`
-	Recovery    time.Duration `json:"recovery"` // the slowest reading's; 0 is none
+	Recovery    time.Duration `json:"recovery"` // the slowest reading's; 0 if any reading has none
 	Connections uint32        `json:"connections"`
 	Failed      uint32        `json:"failed"`
+	// NotRecovered names the calling clusters whose traffic did not recover, such as "eu-west, us-west".
+	NotRecovered string `json:"notRecovered,omitempty"`
 }
 
 // DrillReading is what the clients of one cluster have seen of one service. All times
@@ -367,4 +371,9 @@ type Cut struct {
 	Deaf bool
 	// Service restricts it to connections to one service.
 	Service ServiceName
+}
+
+// Covers says whether the cut applies to a service.
+func (c Cut) Covers(service ServiceName) bool {
+	return c.Service == ServiceName{} || c.Service == service
 }

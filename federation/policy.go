@@ -367,10 +367,12 @@ type Presence struct {
 	// Applied is the store's revision that the cluster's route table stands for.
 	Applied uint64
 	// Calls is what became lately of its clients' calls to services whose policies are
-	// being rolled out or drilled, at most MaxPresenceCalls.
+	// being rolled out or drilled, at most MaxPresenceCalls: of more, those that fare worst.
 	Calls []ServiceCalls
 	// Drills are what its gateways measure in drills, at most MaxDrillReadings.
 	Drills []DrillReading
+	// DrillScopes say how much it has to measure in each run under way, at most MaxDrillReadings.
+	DrillScopes []DrillScope `json:",omitempty"`
 	// Obstacles are the faults that its gateways or its operator cannot make, Faults how they fare
 	// with those of the runs under way; at most MaxFaultReports each. Clusters from before the fields have none.
 	Obstacles []FaultObstacle

@@ -54,8 +54,8 @@ func (l Leadership) DeleteDrillRun(ctx context.Context, name string) error {
 	}, func(uint64) {})
 }
 
-// encodeRun encodes and signs a run. What is too large for one value loses half of its readings: a
-// coordinator that cannot write would seem to be dead.
+// encodeRun encodes and signs a run. What is too large for one value loses half of its readings, and
+// without any, the last of its findings and proofs: a coordinator that cannot write would seem to be dead.
 func (l Leadership) encodeRun(key string, r federation.DrillRun, old []byte) ([]byte, error) {
 	r.Readings = slices.Clone(r.Readings)
 	for i := range r.Readings {
@@ -66,8 +66,11 @@ func (l Leadership) encodeRun(key string, r federation.DrillRun, old []byte) ([]
 		if err == nil {
 			value, err = l.writer.signer.Sign(key, value)
 		}
-		if !errors.Is(err, ErrTooLarge) || len(r.Readings) == 0 {
+		if !errors.Is(err, ErrTooLarge) || len(r.Readings)+len(r.Findings)+len(r.Proofs) == 0 {
 			return value, err
+		}
+		if len(r.Readings) == 0 { // failures are sorted first
+			r.Findings, r.Proofs = r.Findings[:len(r.Findings)*9/10], r.Proofs[:len(r.Proofs)*9/10]
 		}
 		r.Readings, r.Loads = r.Readings[:len(r.Readings)/2], r.Loads[:len(r.Loads)/2]
 	}

@@ -172,23 +172,11 @@ func leads(r table.Route, home federation.ClusterName) bool {
 func concerned(t *table.Table, o federation.Order) []federation.ServicePort {
 	var first, rest []federation.ServicePort
 	for port, route := range t.Routes {
-		if port.Protocol != "" { // only TCP has a handshake that a probe can time
-			continue
-		}
-		served, now := false, false
-		for _, c := range o.Cuts {
-			if c.Service != (federation.ServiceName{}) && c.Service != port.Service {
-				continue
-			}
-			now = now || leads(route, c.Cluster)
-			served = served || slices.ContainsFunc(route.Tiers, func(tier table.Tier) bool {
-				return slices.ContainsFunc(tier.Targets, func(g table.Target) bool { return g.Cluster == c.Cluster })
-			})
-		}
 		switch {
-		case now:
+		case !t.Probed(port, o.Cuts):
+		case slices.ContainsFunc(o.Cuts, func(c federation.Cut) bool { return c.Covers(port.Service) && leads(route, c.Cluster) }):
 			first = append(first, port)
-		case served:
+		default:
 			rest = append(rest, port)
 		}
 	}
@@ -315,9 +303,7 @@ func (i *Injector) sendChecks(ctx context.Context, r *run, m *meter, now time.Du
 
 // brokenByAnother says whether a concurrent drill takes the check's service from its cluster.
 func (i *Injector) brokenByAnother(own *run, c *standbyCheck) bool {
-	covers := func(cut federation.Cut) bool {
-		return cut.Service == (federation.ServiceName{}) || cut.Service == c.check.Port.Service
-	}
+	covers := func(cut federation.Cut) bool { return cut.Covers(c.check.Port.Service) }
 	return slices.ContainsFunc(i.book.runs, func(r *run) bool {
 		return r != own && r.broken() && !r.standsBy(c.cluster) && slices.ContainsFunc(r.Cuts, covers)
 	})

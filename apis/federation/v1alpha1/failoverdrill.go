@@ -429,18 +429,24 @@ type FailoverDrillStatus struct {
 	// +kubebuilder:validation:MaxItems=8
 	Means []string `json:"means,omitempty"`
 
-	// recovery is the longest recovery time in readings. A reading without a recovery does not count,
-	// so recovery can be set although the drill has failed. It is unset if nothing recovered, or if
-	// the fault did not take effect.
+	// recovery is the longest recovery time of all calling clusters and service ports, or a text such as
+	// "not recovered: eu-west". It is unset if a measurement is missing, or if the fault did not take effect.
 	// +optional
 	Recovery string `json:"recovery,omitempty"`
 
-	// connections is the number of probes that started during the fault, summed over readings.
+	// missedObjectives names the objectives that a failed run has missed: recoveryTime, maxErrorRate or
+	// latency.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	MissedObjectives []string `json:"missedObjectives,omitempty"`
+
+	// connections is the number of probes that started during the fault, in all calling clusters.
 	// +optional
 	Connections int64 `json:"connections,omitempty"`
 
-	// failed is the number of probes that failed during the fault or the failback, summed over
-	// readings. If no fault has started, it counts the probes that have failed so far.
+	// failed is the number of probes that failed during the fault or the failback, in all calling
+	// clusters. If no fault has started, it counts the probes that have failed so far.
 	// +optional
 	Failed int64 `json:"failed,omitempty"`
 
@@ -609,6 +615,11 @@ type DrillResult struct {
 	// recoveryUS is the recovery time in microseconds.
 	// +optional
 	RecoveryUS int64 `json:"recoveryUS,omitempty"`
+
+	// notRecovered names the calling clusters whose traffic did not recover. recoveryUS is then
+	// unset.
+	// +optional
+	NotRecovered string `json:"notRecovered,omitempty"`
 
 	// connections is the number of probes that started during the fault.
 	Connections int64 `json:"connections"`

@@ -1205,6 +1205,11 @@ func (in *FailoverDrillStatus) DeepCopyInto(out *FailoverDrillStatus) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.MissedObjectives != nil {
+		in, out := &in.MissedObjectives, &out.MissedObjectives
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.Readings != nil {
 		in, out := &in.Readings, &out.Readings
 		*out = make([]DrillReading, len(*in))

@@ -41,9 +41,9 @@ func JUnit(d *api.FailoverDrill) (string, error) {
 	whole := junitCase{Class: "failoverdrill", Name: d.Name, Time: "0"}
 	message := &junitMessage{s.Reason + ": " + s.Message}
 	suite := junitSuite{Name: "failoverdrill/" + d.Name}
-	switch s.Phase {
-	case "Passed", "Simulated":
-	case "Refused":
+	switch {
+	case s.Phase == "Passed", s.Phase == "Simulated":
+	case s.Phase == "Refused" && s.Reason != drill.ReasonNotMeasured: // build servers count a skipped case as a success
 		whole.Skipped, suite.Skipped = message, 1
 	default:
 		whole.Failure, suite.Failures = message, 1

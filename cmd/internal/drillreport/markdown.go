@@ -3,6 +3,7 @@ package drillreport
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -115,7 +116,7 @@ func Markdown(d *api.FailoverDrill, plot string) string {
 	if s.StartTime != nil {
 		line("| when | %s, coordinated by %s |", s.StartTime.UTC().Format(time.RFC3339), s.Coordinator)
 	}
-	line("| objectives | %s |", objectives(rehearsed(d).Objectives, unit))
+	line("| objectives | %s |", objectives(rehearsed(d).Objectives, s.MissedObjectives, unit))
 	line("| %s during the fault | %d, of which %d failed |", unit, s.Connections, s.Failed)
 	line("| recovery | %s |\n", cmp.Or(s.Recovery, "–"))
 	if len(s.Readings) > 0 {
@@ -153,20 +154,33 @@ func trend(line func(string, ...any), s api.FailoverDrillStatus) {
 	}
 	line("\n## Earlier runs\n\n| started | outcome | recovery | failed |\n|---|---|---|---|")
 	for _, h := range s.History {
-		line("| %s | %s: %s | %s | %d of %d |", h.StartTime.UTC().Format(time.RFC3339), h.Phase, h.Reason, micros(h.RecoveryUS), h.Failed, h.Connections)
+		recovery := micros(h.RecoveryUS)
+		if h.NotRecovered != "" {
+			recovery = "not recovered: " + h.NotRecovered
+		}
+		line("| %s | %s: %s | %s | %d of %d |", h.StartTime.UTC().Format(time.RFC3339), h.Phase, h.Reason, recovery, h.Failed, h.Connections)
 	}
 }
 
-func objectives(o api.DrillObjectives, unit string) string {
+// objectives lists those of a run, and marks the ones that it has missed.
+func objectives(o api.DrillObjectives, missed []string, unit string) string {
 	var out []string
+	add := func(name federation.DrillObjective, text string) {
+		if slices.Contains(missed, string(name)) {
+			text += " (**missed**)"
+		}
+		out = append(out, text)
+	}
 	if o.RecoveryTime != nil {
-		out = append(out, "recovery within "+o.RecoveryTime.Duration.String())
+		add(federation.ObjectiveRecoveryTime, "recovery within "+o.RecoveryTime.Duration.String())
+	} else if slices.Contains(missed, string(federation.ObjectiveRecoveryTime)) {
+		add(federation.ObjectiveRecoveryTime, "recovery before the fault ends")
 	}
 	if o.MaxErrorRate != "" {
-		out = append(out, "at most "+o.MaxErrorRate+" of the "+unit+" fail")
+		add(federation.ObjectiveMaxErrorRate, "at most "+o.MaxErrorRate+" of the "+unit+" fail")
 	}
 	if o.Latency != nil {
-		out = append(out, unit+" within "+o.Latency.Duration.String()+" afterwards")
+		add(federation.ObjectiveLatency, unit+" within "+o.Latency.Duration.String()+" afterwards")
 	}
 	return cmp.Or(strings.Join(out, "; "), "none")
 }

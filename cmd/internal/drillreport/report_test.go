@@ -108,3 +108,23 @@ func TestJUnitFailsTheServiceWhoseStandbyFailed(t *testing.T) {
 		}
 	}
 }
+
+func TestAReportMarksWhatWasMissedAndWhoDidNotRecover(t *testing.T) {
+	d := aDrill()
+	d.Spec.Objectives = api.DrillObjectives{RecoveryTime: &metav1.Duration{Duration: 2 * time.Second}, MaxErrorRate: "1%"}
+	d.Status.Recovery, d.Status.MissedObjectives, d.Status.History[0].NotRecovered = "not recovered: eu-west", []string{"recoveryTime"}, "us-west"
+	got := Markdown(d, "")
+	for _, want := range []string{"| recovery | not recovered: eu-west |", "recovery within 2s (**missed**); at most 1% of the new connections fail |", "NotSteady | not recovered: us-west |"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q:\n%s", want, got)
+		}
+	}
+}
+
+func TestJUnitFailsADrillThatCouldMeasureNothing(t *testing.T) {
+	d := aDrill()
+	d.Status.Phase, d.Status.Reason, d.Status.Readings = "Refused", "NotMeasured", nil
+	if got, err := JUnit(d); err != nil || !strings.Contains(got, `failures="1" skipped="0"`) {
+		t.Errorf("%v\n%s", err, got)
+	}
+}

@@ -644,7 +644,7 @@ spec:
                 x-kubernetes-list-type: map
               connections:
                 description: connections is the number of probes that started during
-                  the fault, summed over readings.
+                  the fault, in all calling clusters.
                 format: int64
                 type: integer
               coordinator:
@@ -656,8 +656,8 @@ spec:
                 type: string
               failed:
                 description: |-
-                  failed is the number of probes that failed during the fault or the failback, summed over
-                  readings. If no fault has started, it counts the probes that have failed so far.
+                  failed is the number of probes that failed during the fault or the failback, in all calling
+                  clusters. If no fault has started, it counts the probes that have failed so far.
                 format: int64
                 type: integer
               heardRun:
@@ -678,6 +678,11 @@ spec:
                       description: failed is the run's final status.failed.
                       format: int64
                       type: integer
+                    notRecovered:
+                      description: |-
+                        notRecovered names the calling clusters whose traffic did not recover. recoveryUS is then
+                        unset.
+                      type: string
                     phase:
                       description: phase is the run's final phase.
                       type: string
@@ -745,6 +750,15 @@ spec:
                 description: message explains the reason.
                 maxLength: 1024
                 type: string
+              missedObjectives:
+                description: |-
+                  missedObjectives names the objectives that a failed run has missed: recoveryTime, maxErrorRate or
+                  latency.
+                items:
+                  type: string
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: atomic
               nextRun:
                 description: nextRun is the next time of the schedule.
                 format: date-time
@@ -976,9 +990,8 @@ spec:
                 type: string
               recovery:
                 description: |-
-                  recovery is the longest recovery time in readings. A reading without a recovery does not count,
-                  so recovery can be set although the drill has failed. It is unset if nothing recovered, or if
-                  the fault did not take effect.
+                  recovery is the longest recovery time of all calling clusters and service ports, or a text such as
+                  "not recovered: eu-west". It is unset if a measurement is missing, or if the fault did not take effect.
                 type: string
               rehearsed:
                 description: |-

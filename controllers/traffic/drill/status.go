@@ -30,7 +30,7 @@ func show(d *api.FailoverDrill, view *reconcile.View) {
 		condition.Unknown(&s.Conditions, api.ConditionPassed, api.ReasonPending, "no coordinator has begun the first run", d.Generation)
 		return
 	}
-	sum := drill.Sum(r.Readings)
+	sum := drill.Total(r)
 	s.Rehearsed = rehearsed(r.DrillSpec)
 	s.Run, s.Phase, s.Reason, s.Message = r.Run, string(r.Phase), r.Reason, short(r.Message+routesNote(r, view))
 	s.StartTime, s.Coordinator = &metav1.Time{Time: r.Began}, string(r.Coordinator)
@@ -38,7 +38,13 @@ func show(d *api.FailoverDrill, view *reconcile.View) {
 	if sum.Recovery > 0 {
 		s.Recovery = sum.Recovery.Round(time.Millisecond).String()
 	}
-	s.Means, s.Readings, s.Loads, s.History = nil, nil, nil, nil
+	if sum.NotRecovered != "" {
+		s.Recovery = "not recovered: " + sum.NotRecovered
+	}
+	s.MissedObjectives, s.Means, s.Readings, s.Loads, s.History = nil, nil, nil, nil, nil
+	for _, objective := range sum.Missed[:min(len(sum.Missed), maxMeans)] {
+		s.MissedObjectives = append(s.MissedObjectives, string(objective))
+	}
 	for _, means := range r.Means[:min(len(r.Means), maxMeans)] {
 		s.Means = append(s.Means, string(means))
 	}
@@ -56,7 +62,7 @@ func show(d *api.FailoverDrill, view *reconcile.View) {
 	for _, h := range r.History {
 		s.History = append(s.History, api.DrillResult{
 			Run: h.Run, StartTime: metav1.Time{Time: h.Began}, Phase: string(h.Phase), Reason: h.Reason,
-			RecoveryUS: h.Recovery.Microseconds(), Connections: int64(h.Connections), Failed: int64(h.Failed),
+			RecoveryUS: h.Recovery.Microseconds(), NotRecovered: h.NotRecovered, Connections: int64(h.Connections), Failed: int64(h.Failed),
 		})
 	}
 	passed(d, view.Self, r)
@@ -77,7 +83,7 @@ func routesNote(r federation.DrillRun, view *reconcile.View) string {
 	return "; the figures are those of single imports, between which " + strings.Join(slices.Compact(names), ", ") + " in " + string(view.Self) + " routes requests"
 }
 
-// maxMeans is how many entries status.means may have.
+// maxMeans is how many entries status.means and status.missedObjectives may have.
 const maxMeans = 8
 
 // maxMessage is how many characters status.message may have. With more the API server refuses the

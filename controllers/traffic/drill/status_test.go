@@ -1,8 +1,10 @@
 package drill
 
 import (
+	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -37,5 +39,19 @@ func TestADryRunThatFindsNothingIsNoFailure(t *testing.T) {
 		if got := meta.FindStatusCondition(s.Conditions, api.ConditionPassed); got.Status != want || got.Reason != "Said" {
 			t.Errorf("%s: %+v", phase, got)
 		}
+	}
+}
+
+func TestAStoredRunNamesTheClusterThatDidNotRecover(t *testing.T) {
+	s := shown(federation.DrillRun{
+		Phase: federation.DrillFailed, Reason: "NotSteady",
+		Readings: []federation.DrillReading{{Client: "us-west", Injected: true, Steady: 145 * time.Millisecond}, {Client: "eu-west", Injected: true}},
+		History:  []federation.DrillResult{{Reason: "NotSteady", Recovery: 145 * time.Millisecond}},
+	})
+	if s.Recovery != "not recovered: eu-west" || !slices.Contains(s.MissedObjectives, "recoveryTime") {
+		t.Errorf("the recovery is %q, and missed are %q", s.Recovery, s.MissedObjectives)
+	}
+	if h := s.History[0]; h.RecoveryUS != 0 || h.NotRecovered == "" {
+		t.Errorf("the history has %+v", h)
 	}
 }

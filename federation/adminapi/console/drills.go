@@ -26,7 +26,7 @@ type drillSummary struct {
 // Its durations are in nanoseconds.
 type drillReport struct {
 	federation.DrillRun
-	Sum federation.DrillResult `json:"sum"`
+	Sum federation.DrillTotal `json:"sum"`
 	// Unit names what was measured, in the plural.
 	Unit string `json:"unit"`
 	// Label is that of the run, and Labels has that of each phase in its history.
@@ -54,7 +54,7 @@ type drillRow struct {
 
 func reportOf(run federation.DrillRun) *drillReport {
 	run = drill.Proven(run)
-	out := &drillReport{DrillRun: run, Sum: drill.Sum(run.Readings), Unit: drill.Unit(run.DrillSpec), Label: drillLabel(run.Phase), Labels: map[federation.DrillPhase]label{}}
+	out := &drillReport{DrillRun: run, Sum: drill.Total(run), Unit: drill.Unit(run.DrillSpec), Label: drillLabel(run.Phase), Labels: map[federation.DrillPhase]label{}}
 	row := func(client federation.ClusterName, port federation.ServicePort, cluster federation.ClusterName, l label) drillRow {
 		return drillRow{Client: client, Service: port.Service.String(), Port: port.PortText(), Cluster: cluster, Label: l}
 	}
@@ -127,7 +127,7 @@ func countsText(counts federation.AnswerCounts) string {
 // drillRecovery is the recovery time that the report of a run states; 0 is none, or a run that is forgotten.
 func drillRecovery(last federation.DrillRun, run string) time.Duration {
 	if last = drill.Proven(last); last.Run == run {
-		return drill.Sum(last.Readings).Recovery
+		return drill.Total(last).Recovery
 	}
 	if i := slices.IndexFunc(last.History, func(h federation.DrillResult) bool { return h.Run == run }); i >= 0 {
 		return last.History[i].Recovery

@@ -129,8 +129,8 @@ func TestDrillsShowEachRunOnceAndNoUnprovenTime(t *testing.T) {
 		}}
 	})
 	wantTitles(t, r, "Drill east passed", "Drill east failed")
-	if got := get[*drillReport](t, r, "/api/drills/east").Sum.Recovery; got != time.Second {
-		t.Errorf("recovery %s, want that of the gateway that had the fault", got)
+	if got := get[*drillReport](t, r, "/api/drills/east").Sum.Recovery; got != 0 {
+		t.Errorf("recovery %s, although one gateway did not have the fault", got)
 	}
 	if got := get[*drillReport](t, r, "/api/drills/other"); got != nil {
 		t.Errorf("a drill that has not run: %+v", got)

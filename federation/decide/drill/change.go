@@ -2,7 +2,6 @@ package drill
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -61,8 +60,12 @@ func (c change) step() (*federation.DrillRun, *watch) {
 	if c.known && c.run.Phase.Active() {
 		r, w := c.advance()
 		if w != nil {
-			r.Proofs, r.Findings = c.proofs(*r, sorted(w.readings)), c.findings(*r, sorted(w.readings))
-			r.Readings = kept(r.DrillSpec, struck(r.DrillSpec, c.in.Members), sorted(w.readings), room(r.Phase))
+			all, dead := sorted(w.readings), struck(r.DrillSpec, c.in.Members)
+			r.Total, r.Readings = total(*r, dead, all), kept(r.DrillSpec, dead, all, room(r.Phase))
+			if !r.Phase.Active() {
+				seen := c.coverage(*w)
+				r.Proofs, r.Findings = c.proofs(*r, all, seen), c.findings(*r, all, seen)
+			}
 		}
 		return r, w
 	}
@@ -115,9 +118,7 @@ func (c change) history() []federation.DrillResult {
 	if !c.known {
 		return nil
 	}
-	last := Sum(c.run.Readings)
-	last.Run, last.Began, last.Phase, last.Reason = c.run.Run, c.run.Began, c.run.Phase, c.run.Reason
-	all := append([]federation.DrillResult{last}, c.run.History...)
+	all := append([]federation.DrillResult{Total(c.run).DrillResult}, c.run.History...)
 	for n := len(all) - 1; n >= 0 && len(all) > federation.MaxDrillHistory; n-- {
 		if !slices.ContainsFunc(c.requests, func(d federation.Drill) bool { return been(d, all[n].Run) }) {
 			all = slices.Delete(all, n, n+1)
@@ -208,10 +209,11 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 		case away == "" && (lasted >= c.homeward(w) || lasted >= baseline && restored(w.readings)):
 			all := sorted(w.readings)
 			r.Phase, r.Reason, r.Message = Judge(r.DrillSpec, struck(r.DrillSpec, c.in.Members), all)
-			r.Message += c.unmeasured(all) + c.blindSpots(all)
+			r.Message += c.blindSpots(all)
 			if why := unattested(r); why != "" && r.Phase == federation.DrillPassed {
 				r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonNotMeasured, why
 			}
+			r = c.coverage(w).qualify(r)
 		case away != "" && lasted >= returning:
 			r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonNotBack, fmt.Sprintf("%s after the fault's end %s", returning, away)
 		}
@@ -240,13 +242,15 @@ func (c change) ready(r federation.DrillRun, w watch, lasted time.Duration) (*fe
 		return &r, &w
 	case s.ChecksOnly && (heard || lasted >= baselineMax):
 		r.Phase, r.Reason, r.Message = judgeChecks(s, all)
-		r.Message += c.unmeasured(all)
+		r = c.coverage(w).qualify(r)
 		return &r, &w
 	case whole && heard:
 	case lasted < baselineMax:
 		return &r, &w
 	case !whole:
 		return c.refuse(r, ReasonUnhealthy, fmt.Sprintf("%s from %s to %s fail already, without any fault", Unit(r.DrillSpec), worst.Client, worst.Service)), &w
+	case len(w.readings) == 0 && len(c.coverage(w).silent()) > 0:
+		return c.refuse(r, ReasonNotMeasured, c.coverage(w).gaps()), &w
 	case len(w.readings) == 0:
 		return c.refuse(r, ReasonNotMeasured, "no cluster outside the target imports a service that the target serves: there is nothing to measure"), &w
 	}
@@ -257,28 +261,7 @@ func (c change) ready(r federation.DrillRun, w watch, lasted time.Duration) (*fe
 }
 
 // heard says whether every cluster that should measure has.
-func (c change) heard(w watch) bool {
-	for name := range c.in.Presence {
-		o, concerned := Orders(name, c.run, c.in.Members)
-		if concerned && o.Measure && !slices.ContainsFunc(slices.Collect(maps.Keys(w.readings)), func(k reader) bool { return k.cluster == name }) && c.serves(o) {
-			return false
-		}
-	}
-	return len(w.readings) > 0
-}
-
-// serves says whether anything is exported at the other end of an order's cuts: else its gateways
-// have nothing to measure, and tell nothing.
-func (c change) serves(o federation.Order) bool {
-	for _, exports := range c.in.World.Inputs.Exports {
-		if slices.ContainsFunc(exports, func(e federation.Export) bool {
-			return slices.ContainsFunc(o.Cuts, func(cut federation.Cut) bool { return cut.Cluster == e.Cluster })
-		}) {
-			return true
-		}
-	}
-	return false
-}
+func (c change) heard(w watch) bool { return len(w.readings) > 0 && len(c.coverage(w).silent()) == 0 }
 
 func (c change) end(r federation.DrillRun, reason, message string) *federation.DrillRun {
 	r.Phase, r.Reason, r.Message = federation.DrillAborted, reason, message

@@ -23,4 +23,6 @@
 //  6. A run does not begin if a process with a part in its fault cannot make it, and ends at once
 //     when the fault fails. No time is kept of a fault that was not in force.
 //  7. A pass names its evidence. A standby that fails a check before the fault ends the run without one, unless it is forced.
+//  8. A run passes only if every calling cluster has reported on every port that it has to measure, and every check of the drill has a result.
+//  9. No total is better than the worst reading, whether the run has space for that reading or not.
 package drill

@@ -149,9 +149,10 @@ func (c change) gatewayOnly(readings []federation.DrillReading) (ports []string)
 	return slices.Compact(ports)
 }
 
-// proofs are the run's earlier ones, with those that its end adds. A failed run proves nothing of the ports that did not fail.
-func (c change) proofs(r federation.DrillRun, readings []federation.DrillReading) []federation.DrillProof {
-	s, passed := r.DrillSpec, r.Phase == federation.DrillPassed
+// proofs are the run's earlier ones, with those that its end adds. A failed run proves nothing of the ports that did not fail,
+// unless it has failed only because other ports were not measured. Failures are sorted first.
+func (c change) proofs(r federation.DrillRun, readings []federation.DrillReading, seen coverage) []federation.DrillProof {
+	s, passed := r.DrillSpec, r.Phase == federation.DrillPassed || r.Reason == ReasonNotMeasured && r.Total.Partial
 	dead, failed := struck(s, c.in.Members), map[federation.ServicePort]bool{}
 	if len(dead) == 0 || !passed && r.Reason != ReasonStandbyFails && (r.Phase != federation.DrillFailed || r.Reason == ReasonNotMeasured) {
 		return r.Proofs
@@ -167,7 +168,7 @@ func (c change) proofs(r federation.DrillRun, readings []federation.DrillReading
 	var out []federation.DrillProof
 	kinds := evidence(s, readings)
 	for _, port := range slices.SortedFunc(maps.Keys(kinds), federation.ServicePort.Compare) {
-		if failed[port] || passed && (!s.ChecksOnly || kinds[port] != federation.EvidenceConnections) {
+		if failed[port] || passed && seen.covers(port) && (!s.ChecksOnly || kinds[port] != federation.EvidenceConnections) {
 			out = append(out, federation.DrillProof{Region: region, Service: port, At: r.Began, Passed: passed, Evidence: kinds[port], ChecksOnly: s.ChecksOnly})
 		}
 	}
@@ -176,18 +177,23 @@ func (c change) proofs(r federation.DrillRun, readings []federation.DrillReading
 			out = append(out, old)
 		}
 	}
+	failuresFirst := func(p federation.DrillProof) int { return slices.Index([]bool{!p.Passed, true}, true) }
+	slices.SortStableFunc(out, func(a, b federation.DrillProof) int { return failuresFirst(a) - failuresFirst(b) })
 	return out[:min(len(out), federation.MaxDrillReadings)]
 }
 
 // findings merges the findings of a finished run with the earlier ones, and drops those that are superseded. Failures
-// are sorted first.
-func (c change) findings(r federation.DrillRun, readings []federation.DrillReading) []federation.Finding {
+// are sorted first. A pass counts only if every calling cluster has reported on its port.
+func (c change) findings(r federation.DrillRun, readings []federation.DrillReading, seen coverage) []federation.Finding {
 	if r.Phase != federation.DrillPassed && r.Phase != federation.DrillFailed && r.Reason != ReasonStandbyFails {
 		return r.Findings
 	}
 	var found []federation.Finding
 	for _, one := range readings {
 		for _, f := range append(ofCalls(r, one), ofChecks(one)...) {
+			if f.Failure == "" && (void(r) || !seen.covers(one.Service)) {
+				continue
+			}
 			f.Service, f.At, f.UnderFault = one.Service, c.in.Wall.UTC(), one.Injected
 			f.Pods = destination.PodsOf(c.in.Presence[f.Cluster].Moves, one.Service)
 			f.After = c.watch.known.Failures(f.Service, f.Cluster)

@@ -119,22 +119,3 @@ func unattested(r federation.DrillRun) string {
 	}
 	return "no gateway or operator has reported that it injected the fault"
 }
-
-// Proven is a run without the times that no fault stands behind: those of a gateway that did not
-// have the fault, and all of a run, or an earlier one, whose fault failed or was not measured. The
-// coordinator stores nothing else; readers apply it to stored runs, which may still have such times.
-func Proven(r federation.DrillRun) federation.DrillRun {
-	void := func(reason string) bool { return reason == ReasonFaultFailed || reason == ReasonNotMeasured }
-	r.Readings, r.History = slices.Clone(r.Readings), slices.Clone(r.History)
-	for n, one := range r.Readings {
-		if void(r.Reason) || !one.Injected {
-			r.Readings[n] = one.WithoutTimes()
-		}
-	}
-	for n, earlier := range r.History {
-		if void(earlier.Reason) {
-			r.History[n].Recovery = 0
-		}
-	}
-	return r
-}

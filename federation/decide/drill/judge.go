@@ -35,9 +35,13 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 		return federation.DrillFailed, ReasonStandbyFails, flaw
 	}
 	for _, r := range readings {
-		if reason, message := miss(s, dead, r); reason != "" {
-			return federation.DrillFailed, reason, fmt.Sprintf("clients in %s of %s: %s", r.Client, r.Service, message)
+		why, text := miss(s, dead, r)
+		if why != "" && (reason == "" || reason == ReasonNotMeasured && why != ReasonNotMeasured) { // a gap must not hide a failure
+			reason, message = why, fmt.Sprintf("clients in %s of %s: %s", r.Client, r.Service, text)
 		}
+	}
+	if reason != "" {
+		return federation.DrillFailed, reason, message
 	}
 	sum := Sum(readings)
 	text := fmt.Sprintf("%d of %d %s failed", sum.Failed, sum.Connections, Unit(s))
@@ -54,42 +58,55 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 }
 
 func miss(s federation.DrillSpec, dead []federation.ClusterName, r federation.DrillReading) (reason, message string) {
-	o, all, unit := s.Objectives, uint64(r.Connections), Unit(s)
-	failed, made := uint64(r.Failed)+uint64(r.FailbackFailed), all+uint64(r.FailbackFailed)
-	// What is slower or smaller is still home: nobody has to leave it for good.
-	steady := r.Steady > 0 || s.Fault.Kind.Soft() && o.Recovery == 0
+	o, unit, missed := s.Objectives, Unit(s), missedObjectives(s, dead, r)
+	failed, made := probes(r)
 	switch flaw := cmp.Or(worseAnswers(r, destination.Allowed(s.Objectives.Errors), clearly), failedCheck(r)); {
 	case flaw != "":
 		return ReasonStandbyFails, flaw
 	case !r.Injected:
 		return ReasonNotMeasured, "the fault was not injected, or the measuring gateway did not report: see the gateways' logs"
-	case !r.Lifted || all == 0:
+	case !r.Lifted || r.Connections == 0:
 		return ReasonNotMeasured, "the measuring gateway stopped reporting before the drill ended"
-	case !steady:
+	case !recovered(s, dead, r) && r.Steady == 0:
 		return ReasonNotSteady, unit + " did not go straight to a healthy cluster before the fault ended"
-	case slices.Contains(dead, r.To) && s.Fault.Kind.Brownout():
+	case !recovered(s, dead, r):
 		return ReasonNotSteady, fmt.Sprintf("requests went back to %s before the fault ended", r.To)
 	case slices.Contains(dead, r.To):
 		return ReasonNotMeasured, fmt.Sprintf("new connections still went to %s: the fault had no effect there", r.To)
-	case o.Recovery > 0 && r.Steady > o.Recovery:
+	case slices.Contains(missed, federation.ObjectiveRecoveryTime):
 		return ReasonRecovery, fmt.Sprintf("recovered after %s, want %s at most", r.Steady.Round(time.Millisecond), o.Recovery)
 	case r.Failback == 0 && r.FailbackFailed > 0:
 		return ReasonNotBack, fmt.Sprintf("%d %s failed after the fault's end, and traffic had not failed back at the last measurement", r.FailbackFailed, unit)
-	case o.Errors.Known && failed*1000 > uint64(o.Errors.PerMille)*made:
+	case slices.Contains(missed, federation.ObjectiveMaxErrorRate):
 		return ReasonErrors, fmt.Sprintf("%d of %d %s failed, want %.1f%% at most", failed, made, unit, float64(o.Errors.PerMille)/10)
-	case o.Latency > 0 && r.Latency > o.Latency:
+	case slices.Contains(missed, federation.ObjectiveLatency):
 		return ReasonLatency, fmt.Sprintf("%s took %s (p99) after the recovery, want %s at most", unit, r.Latency.Round(time.Millisecond), o.Latency)
 	}
 	return "", ""
 }
 
-// Sum is a run's readings in one line; the phase and the names are the caller's.
-func Sum(readings []federation.DrillReading) federation.DrillResult {
-	var out federation.DrillResult
-	for _, r := range readings {
-		out.Recovery = max(out.Recovery, r.Steady)
-		out.Connections += r.Connections
-		out.Failed += r.Failed + r.FailbackFailed
+// recovered says whether a reading's traffic became steady where it should. What is only slower or smaller need not be left.
+func recovered(s federation.DrillSpec, dead []federation.ClusterName, r federation.DrillReading) bool {
+	steady := r.Steady > 0 || s.Fault.Kind.Soft() && s.Objectives.Recovery == 0
+	return steady && (!s.Fault.Kind.Brownout() || !slices.Contains(dead, r.To))
+}
+
+// missedObjectives are all that a reading has missed. Traffic that has not recovered has no latency after its recovery either.
+func missedObjectives(s federation.DrillSpec, dead []federation.ClusterName, r federation.DrillReading) (missed []federation.DrillObjective) {
+	o, lost := s.Objectives, !recovered(s, dead, r)
+	if lost || o.Recovery > 0 && r.Steady > o.Recovery {
+		missed = append(missed, federation.ObjectiveRecoveryTime)
 	}
-	return out
+	if failed, made := probes(r); o.Errors.Known && failed*1000 > uint64(o.Errors.PerMille)*made {
+		missed = append(missed, federation.ObjectiveMaxErrorRate)
+	}
+	if o.Latency > 0 && (lost || r.Latency > o.Latency) {
+		missed = append(missed, federation.ObjectiveLatency)
+	}
+	return missed
+}
+
+// probes counts those that the objective on errors is about.
+func probes(r federation.DrillReading) (failed, made uint64) {
+	return uint64(r.Failed) + uint64(r.FailbackFailed), uint64(r.Connections) + uint64(r.FailbackFailed)
 }

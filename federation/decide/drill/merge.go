@@ -46,6 +46,9 @@ func join(a, b federation.DrillReading) federation.DrillReading {
 		}
 		*t.a = max(*t.a, *t.b)
 	}
+	if b.From == a.From && b.To == b.From { // a gateway that has not left is the worse one
+		a.To = b.To
+	}
 	a.Latency, a.Stall = max(a.Latency, b.Latency), max(a.Stall, b.Stall)
 	a.Connections, a.Failed, a.Slow = a.Connections+b.Connections, a.Failed+b.Failed, a.Slow+b.Slow
 	a.FailbackFailed += b.FailbackFailed

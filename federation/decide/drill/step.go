@@ -78,6 +78,7 @@ type watch struct {
 	// since is when each phase was last decided: it counts once the store shows that phase.
 	since    map[federation.DrillPhase]time.Duration
 	readings map[reader]federation.DrillReading
+	scopes   map[federation.ClusterName]int  // how many ports each cluster has said that it has to measure
 	present  map[federation.ClusterName]bool // when it began
 	known    destination.Evidence            // when it began
 	served   map[federation.ServicePort]bool // had a home beside what drills break

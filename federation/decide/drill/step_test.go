@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -113,23 +112,6 @@ func TestTheWorstReadingsAreJudgedAndKept(t *testing.T) {
 		if put.Reason != want || len(put.Readings) != federation.MaxDrillReadings || put.Readings[0].Client != "zz" {
 			t.Errorf("%s (%s), with %d readings, the first %+v", put.Reason, put.Message, len(put.Readings), put.Readings[0])
 		}
-	}
-}
-
-func TestWhatWasNotMeasuredIsTold(t *testing.T) {
-	r := newRig(t)
-	var all []federation.DrillReading
-	e := &r.in.World.Inputs.Exports[cart.Service][0] // b's
-	for n := range uint16(20) {
-		e.Ports = append(e.Ports, federation.ExportedPort{Port: 100 + n, Protocol: federation.TCP})
-		all = append(all, federation.DrillReading{Client: "a", Service: federation.ServicePort{Service: cart.Service, Port: 100 + n}})
-	}
-	c := change{in: r.in, run: federation.DrillRun{DrillSpec: federation.DrillSpec{Target: federation.DrillTarget{Region: "region-b"}}}}
-	if got := c.unmeasured(all[:16]); !strings.Contains(got, "16 of the 21 ") {
-		t.Errorf("of 16 it is said: %q", got)
-	}
-	if got := c.unmeasured(all[:3]); got != "" { // nobody imports the others
-		t.Errorf("of 3 it is said: %q", got)
 	}
 }
 

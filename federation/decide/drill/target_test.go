@@ -64,6 +64,10 @@ func TestMergeWaitsForTheSlowestGateway(t *testing.T) {
 	if d := cmp.Diff([]federation.DrillReading{want}, got); d != "" {
 		t.Error(d)
 	}
+	one.To, two.To = "c", "b"
+	if got := Merge([]federation.DrillReading{one, two}); got[0].To != "b" {
+		t.Errorf("calls went to %s, though one gateway has not left b", got[0].To)
+	}
 	two.Steady = 0
 	if got := Merge([]federation.DrillReading{one, two}); got[0].Steady != 0 {
 		t.Errorf("steady at %s, though one gateway is not", got[0].Steady)

@@ -25,7 +25,13 @@ func (c change) measure(w watch) watch {
 	if next == nil {
 		next = map[reader]federation.DrillReading{}
 	}
+	w.scopes = maps.Collect(maps.All(w.scopes))
 	for name, p := range c.in.Presence {
+		for _, s := range p.DrillScopes {
+			if _, stated := w.scopes[name]; !stated && s.Drill == c.run.Name && s.Run == c.run.Run { // gateways choose their ports once
+				w.scopes[name] = s.Ports
+			}
+		}
 		for _, r := range p.Drills {
 			if r.Drill == c.run.Name && r.Run == c.run.Run {
 				r.Client = name
@@ -63,6 +69,9 @@ func (c change) loads(w watch) []federation.DrillLoad {
 	slices.SortFunc(list, func(a, b federation.DrillLoad) int {
 		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), a.Service.Compare(b.Service))
 	})
+	if len(list) > federation.MaxDrillReadings {
+		slices.SortStableFunc(list, func(a, b federation.DrillLoad) int { return cmp.Compare(b.Load.PerMille, a.Load.PerMille) })
+	}
 	return list[:min(len(list), federation.MaxDrillReadings)]
 }
 
@@ -82,47 +91,22 @@ func room(p federation.DrillPhase) int {
 	return federation.MaxDrillReadings
 }
 
-// kept are as many readings as there is room for: those first that miss an objective, then those
-// with the most failures.
+// kept are as many readings as there is room for: those first that miss an objective, then the slowest
+// to recover, then those with the most failures.
 func kept(s federation.DrillSpec, dead []federation.ClusterName, all []federation.DrillReading, most int) []federation.DrillReading {
 	if len(all) <= most {
 		return all
 	}
+	last := slices.MaxFunc(all, func(a, b federation.DrillReading) int { return cmp.Compare(a.Steady, b.Steady) })
 	met := func(r federation.DrillReading) int {
-		if reason, _ := miss(s, dead, r); reason != "" {
-			return 0
-		}
-		return 1
+		reason, _ := miss(s, dead, r)
+		return slices.Index([]bool{reason != "", r.Client == last.Client && r.Service == last.Service, true}, true)
 	}
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b federation.DrillReading) int {
 		return cmp.Or(cmp.Compare(met(a), met(b)), cmp.Compare(b.Failed+b.FailbackFailed, a.Failed+a.FailbackFailed))
 	})
 	return all[:most]
-}
-
-// unmeasured says how many ports were left out where gateways had more to measure than they may.
-func (c change) unmeasured(all []federation.DrillReading) string {
-	measured, most, clients := map[federation.ServicePort]bool{}, 0, map[federation.ClusterName]int{}
-	for _, r := range all {
-		measured[r.Service] = true
-		clients[r.Client]++
-		most = max(most, clients[r.Client])
-	}
-	served, t := map[federation.ServicePort]bool{}, c.run.DrillSpec.Target
-	for svc, exports := range c.in.World.Inputs.Exports {
-		for _, e := range exports {
-			for _, p := range e.Ports {
-				if p.Protocol == federation.TCP && (t.Hits(c.in.Members[e.Cluster]) || e.Cluster == t.From || e.Cluster == t.To) {
-					served[federation.ServicePort{Service: svc, Port: p.Port}] = true
-				}
-			}
-		}
-	}
-	if most < federation.MaxDrillPorts || len(measured) >= len(served) {
-		return ""
-	}
-	return fmt.Sprintf("; %d of the %d service ports there were measured", len(measured), len(served))
 }
 
 // measured says whether any reading has a probe that was made during the fault.

@@ -20,6 +20,8 @@ type presenceValue struct {
 	Calls []callsValue `json:"calls"`
 	// Drills are none while nothing is rehearsed.
 	Drills []federation.DrillReading `json:"drills"`
+	// DrillScopes is left out until there is one.
+	DrillScopes []federation.DrillScope `json:"drillScopes,omitzero"`
 	// Obstacles are none where every fault can be made, Faults while none is.
 	Obstacles []federation.FaultObstacle `json:"obstacles"`
 	Faults    []federation.FaultStatus   `json:"faults"`
@@ -82,6 +84,9 @@ func EncodePresence(p federation.Presence, old []byte) ([]byte, error) {
 	if len(p.Unaccepted) > 0 || bytes.Contains(old, []byte(`"unaccepted"`)) {
 		v.Unaccepted = append([]federation.UnacceptedPolicy{}, boundedUnaccepted(p.Unaccepted)...)
 	}
+	if len(p.DrillScopes) > 0 || bytes.Contains(old, []byte(`"drillScopes"`)) {
+		v.DrillScopes = append([]federation.DrillScope{}, p.DrillScopes[:min(len(p.DrillScopes), federation.MaxDrillReadings)]...)
+	}
 	if p.Rates.Complete || len(p.Rates.Ports)+len(p.Rates.Pairs) > 0 || bytes.Contains(old, []byte(`"rates"`)) {
 		v.Rates = ratesToValue(p.Rates)
 	}
@@ -121,6 +126,7 @@ func DecodePresence(at Ref, value []byte) (federation.Presence, error) {
 	p.Authors, p.Locations, p.Rates = short(v.Authors), short(v.Locations), v.Rates.read()
 	p.IgnoredRemovals = append(p.IgnoredRemovals, v.IgnoredRemovals[:min(len(v.IgnoredRemovals), federation.MaxRefusals)]...)
 	p.Unaccepted = boundedUnaccepted(v.Unaccepted)
+	p.DrillScopes = append(p.DrillScopes, v.DrillScopes[:min(len(v.DrillScopes), federation.MaxDrillReadings)]...)
 	if v.Moves != nil {
 		p.Moves = boundedMoves(*v.Moves)
 	}

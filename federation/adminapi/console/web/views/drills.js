@@ -37,7 +37,7 @@ function reportOf(name, report, now) {
       above: `${spec.checksOnly ? 'Checks of the standbys for' : `${words(spec.fault.kind)} for ${age(spec.duration / 1e6)} in`} ${target(spec.target)} · ${dateTime(began)}, ${ago(began, now)} · coordinated by ${coordinator}`,
     }),
     readings.length > 0 && !spec.checksOnly && [
-      el('section.panel', results(report, readings)),
+      el('section.panel', results(report)),
       el('div.halves',
         panel({ title: `How long ${report.unit} took`, note: 'Share of them, by the upper end of each bucket' }, histogram(readings)),
         milestones(readings, spec.objectives.recovery)),
@@ -56,19 +56,24 @@ function target({ region, cluster, zone, gateway, from, to, controlPlane, servic
   return [place, zone ? `zone ${zone}` : gateway, controlPlane && words(controlPlane), serviceName(service)].filter(Boolean).join(', ');
 }
 
-function results({ spec: { objectives }, sum, unit }, readings) {
-  const slowest = (field) => Math.max(...readings.map((reading) => reading[field]));
-  const bound = (limit) => (limit ? `objective: at most ${limit}` : 'no objective');
+const recoveryOf = ({ recovery, notRecovered }) => (notRecovered ? `not recovered: ${notRecovered}` : duration(recovery));
+
+// The operator sums up the run, because the report may have only some of its readings.
+function results({ spec: { objectives }, sum, unit }) {
+  const against = (objective, limit) => (sum.missed?.includes(objective)
+    ? { tone: 'bad', note: limit ? `objective missed: at most ${limit}` : 'objective missed' }
+    : { note: limit ? `objective: at most ${limit}` : 'no objective' });
   return figures([
-    { label: 'Recovery', value: duration(sum.recovery), note: bound(objectives.recovery && duration(objectives.recovery)) },
-    { label: `Failed ${unit.replace('new ', '')}`, value: `${count(sum.failed)} of ${count(sum.connections)}`, note: bound(objectives.errors.Known && exactPercent(objectives.errors.PerMille / 1000)) },
-    { label: 'p99 after recovery', value: duration(slowest('latency')), note: bound(objectives.latency && duration(objectives.latency)) },
-    { label: 'Failback', value: duration(slowest('failback')), note: 'from the end of the fault' },
+    { label: 'Recovery', value: recoveryOf(sum), ...against('recoveryTime', objectives.recovery && duration(objectives.recovery)) },
+    { label: `Failed ${unit.replace('new ', '')}`, value: `${count(sum.failed)} of ${count(sum.connections)}`, ...against('maxErrorRate', objectives.errors.Known && exactPercent(objectives.errors.PerMille / 1000)) },
+    { label: 'p99 after recovery', value: duration(sum.latency), ...against('latency', objectives.latency && duration(objectives.latency)) },
+    { label: 'Failback', value: duration(sum.failback), note: 'from the end of the fault' },
   ]);
 }
 
 function milestones(readings, objective) {
-  const slowest = readings.reduce((a, b) => (b.steady > a.steady ? b : a));
+  const steady = (reading) => reading.steady || Infinity;
+  const slowest = readings.reduce((a, b) => (steady(b) > steady(a) ? b : a));
   const steps = [
     ['Fault detected', slowest.detected], ['First success', slowest.firstSuccess], ['Gateway decided', slowest.decided],
     ['Route table changed', slowest.active], ['Recovered', slowest.steady],
@@ -78,7 +83,7 @@ function milestones(readings, objective) {
   return panel({ title: 'From fault to recovery', note: `The slowest: clients in ${slowest.client} of ${serviceName(slowest.service.Service)}` },
     steps.length
       ? el('ol.bars', steps.map(([label, ns]) => row(label, ns, label === 'Recovered' ? 'actual' : 'step')), objective > 0 && row('Objective', objective, 'intended'))
-      : empty('No times yet', 'They appear once the fault has taken effect.'));
+      : empty('No times', 'They appear once these clients have noticed the fault.'));
 }
 
 function histogram(readings) {
@@ -157,7 +162,7 @@ function historyColumns({ history, labels }) {
   return [
     { label: 'Started', cell: ({ began }) => dateTime(began) },
     { label: 'Outcome', cell: ({ phase, reason }) => [badge(labelOf(labels, phase)), muted(` ${words(reason)}`)] },
-    { label: 'Recovery', wide: true, cell: ({ recovery }) => el('span.share', bar(recovery / longest, 'actual'), el('b', duration(recovery))) },
+    { label: 'Recovery', wide: true, cell: (run) => (run.notRecovered ? recoveryOf(run) : el('span.share', bar(run.recovery / longest, 'actual'), el('b', recoveryOf(run)))) },
     { label: 'Failed', numeric: true, cell: ({ failed, connections }) => `${count(failed)} of ${count(connections)}` },
   ];
 }
