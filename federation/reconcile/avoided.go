@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -17,7 +16,7 @@ func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Rou
 		if r.gated().by[port.Service] == nil || federation.HasAffinity(r.stored.Exports[port.Service]) { // few clients do not split evenly
 			continue
 		}
-		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
+		i := indexOfService(calls, port.Service)
 		if i < 0 || !byCluster(router.Ruling(port.Service).Rules(), d.Entry) {
 			continue
 		}
@@ -36,7 +35,7 @@ func countAvoided(calls []federation.ServiceCalls, r *round, router *routing.Rou
 // moved are left to moved, which can tell a crawler from a flawed destination.
 func countDegraded(calls []federation.ServiceCalls, r *round, decisions map[federation.ServicePort]routing.Decision, moved *movedCalls) {
 	for port, c := range (&View{Decisions: decisions}).Degraded() {
-		i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
+		i := indexOfService(calls, port.Service)
 		if i < 0 || r.gated().by[port.Service] == nil {
 			continue
 		}

@@ -203,7 +203,7 @@ func (m *movedCalls) compares(port federation.ServicePort) bool {
 func (m *movedCalls) countWorse(calls []federation.ServiceCalls, r *round) {
 	for port, p := range m.ports {
 		for _, rise := range p.worse {
-			i := slices.IndexFunc(calls, func(c federation.ServiceCalls) bool { return c.Service == port.Service })
+			i := indexOfService(calls, port.Service)
 			if i >= 0 && r.gated().by[port.Service] != nil {
 				calls[i].Errors = calls[i].Errors.Worse(federation.Measure{Known: true, PerMille: uint16(1000 * rise.Share)})
 			}

@@ -24,6 +24,7 @@ type progress struct {
 	calls      []federation.ServiceCalls
 	measuredAt time.Duration
 	rates      callRates
+	drills     drillReports
 	// applied is the store's revision that all our gateways follow.
 	applied uint64
 	// pending is the next revision, which they follow once they have applied pendingTable.
@@ -33,17 +34,19 @@ type progress struct {
 
 // presence is what this cluster shows of itself in the policy store.
 func (s *State) presence(r *round) federation.Presence {
-	readings, p := drillReadings(r), &s.progress
-	switch watched := s.watched(r, readings); {
+	p := &s.progress
+	readings := p.drills.readings(r)
+	switch watched := s.watchLists(r, readings); {
 	case len(watched) == 0:
 		p.calls = nil
 	case p.calls == nil || r.now-p.measuredAt >= measureEvery:
-		p.calls, p.measuredAt = measureCalls(r, watched, s.budgets.burns, s.routes.router.Decisions()), r.now
+		p.calls, p.measuredAt = measureCalls(r, watchedServices(watched), s.budgets.burns, s.routes.router.Decisions()), r.now
 		measured := slices.Clone(p.calls)
 		countAvoided(p.calls, r, &s.routes.router)
 		countDegraded(p.calls, r, s.degraded.decisions, &s.moves.calls)
 		s.moves.calls.countWorse(p.calls, r)
 		markLoneFailures(p.calls, measured, r)
+		p.calls = worstCalls(p.calls, watched)
 	}
 	refusals, complete := s.refusals(r)
 	if complete { // else we would seem to follow a policy that we refuse
@@ -54,7 +57,8 @@ func (s *State) presence(r *round) federation.Presence {
 	return federation.Presence{
 		Authors: s.agreement.authors, Locations: s.agreement.locations, Rates: p.rates.update(r, s.diagnoses.report),
 		Applied: p.applied, Calls: s.budgets.withBurning(p.calls), Drills: readings, Refusals: refusals, Obstacles: faultObstacles(r), Faults: faultStatuses(r),
-		Unaccepted: r.Local.Unaccepted[:min(len(r.Local.Unaccepted), federation.MaxUnaccepted)],
+		DrillScopes: p.drills.scopes(r, &s.routes.table),
+		Unaccepted:  r.Local.Unaccepted[:min(len(r.Local.Unaccepted), federation.MaxUnaccepted)],
 	}
 }
 
@@ -80,30 +84,6 @@ func (p *progress) advance(r *round, revision uint64, table table.Version) {
 
 func underWay(r federation.Rollout) bool {
 	return r.Phase == federation.RolloutProgressing || r.Phase == federation.RolloutPaused
-}
-
-// watched are the services that a rollout or a drill affects, by name.
-func (s *State) watched(r *round, readings []federation.DrillReading) []federation.ServiceName {
-	var lists [][]federation.ServiceName
-	for _, p := range r.stored.Policies {
-		if underWay(r.stored.Rollouts[p.ID]) {
-			lists = append(lists, r.gated().services[p.ID])
-		}
-	}
-	var drilled []federation.ServiceName
-	for _, reading := range readings {
-		drilled = append(drilled, reading.Service.Service)
-	}
-	out := roundRobin(append(lists, drilled), federation.MaxPresenceCalls)
-	if r.Drills.Involved {
-		for _, svc := range failing(r, s.budgets.burns) { // they get the slots that are left
-			if len(out) < federation.MaxPresenceCalls && !slices.Contains(out, svc) {
-				out = append(out, svc)
-			}
-		}
-	}
-	slices.SortFunc(out, federation.ServiceName.Compare)
-	return out
 }
 
 // roundRobin takes up to limit services, one of each list in turn, none twice.
@@ -157,7 +137,7 @@ func selected(r *round, p *federation.Policy) []federation.ServiceName {
 	return out
 }
 
-// measureCalls sums up our gateways' counts for each service. It is never nil. With too few calls the
+// measureCalls sums up our gateways' counts for some sorted services. It is never nil. With too few calls the
 // error rate is unknown.
 func measureCalls(r *round, services []federation.ServiceName, burns map[federation.ServiceName]routing.Burn, decisions map[federation.ServicePort]routing.Decision) []federation.ServiceCalls {
 	type sum struct {
@@ -176,15 +156,12 @@ func measureCalls(r *round, services []federation.ServiceName, burns map[federat
 	}
 	out := make([]federation.ServiceCalls, 0, len(services))
 	for _, service := range services {
-		one := federation.ServiceCalls{Service: service, Burning: burns[service].Fast()}
-		for port, s := range ports {
-			if port.Service != service || s.outcomes < enoughCalls {
-				continue
-			}
-			one.Errors = one.Errors.Worse(share(s.failed, s.outcomes, 1))
-			one.Latency = max(one.Latency, s.slowest)
+		out = append(out, federation.ServiceCalls{Service: service, Burning: burns[service].Fast()})
+	}
+	for port, s := range ports {
+		if i := indexOfService(out, port.Service); i >= 0 && s.outcomes >= enoughCalls {
+			out[i].Errors, out[i].Latency = out[i].Errors.Worse(share(s.failed, s.outcomes, 1)), max(out[i].Latency, s.slowest)
 		}
-		out = append(out, one)
 	}
 	return out
 }

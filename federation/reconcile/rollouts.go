@@ -34,11 +34,7 @@ func (s *State) RolloutInputs(in Inputs, now time.Duration) rollout.Inputs {
 	out := rollout.Inputs{
 		Self: r.self, Policies: r.stored.Policies, Rollouts: r.stored.Rollouts, Members: r.stored.Members, Presence: r.stored.Presence,
 		Readings: s.readings(r), Burning: burning(r.stored.Presence),
-		Reached: map[federation.PolicyID][]federation.ServiceName{}, Unwatched: map[federation.PolicyID]int{},
-	}
-	for id, all := range r.gated().services {
-		out.Reached[id] = all[:min(len(all), federation.MaxPresenceCalls)]
-		out.Unwatched[id] = len(all) - len(out.Reached[id])
+		Reached: r.gated().services,
 	}
 	return out
 }
@@ -94,11 +90,9 @@ func burning(presence map[federation.ClusterName]federation.Presence) map[rollou
 func (s *State) readings(r *round) map[rollout.Spot]rollout.Reading {
 	version := s.gates.version(r.Epoch, r.now)
 	out := map[rollout.Spot]rollout.Reading{}
-	for _, service := range s.watched(r, drillReadings(r)) {
-		for cluster := range r.stored.Members {
-			if errors := endpointErrors(s.health.records[cluster], s.health.read[cluster], service); errors.Known {
-				out[rollout.Spot{Cluster: cluster, Service: service}] = rollout.Reading{Errors: errors, Version: version}
-			}
+	for cluster := range r.stored.Members {
+		for service, errors := range endpointErrors(s.health.records[cluster], s.health.read[cluster], r.gated()) {
+			out[rollout.Spot{Cluster: cluster, Service: service}] = rollout.Reading{Errors: errors, Version: version}
 		}
 	}
 	for cluster, p := range r.stored.Presence {
@@ -116,12 +110,15 @@ func (s *State) readings(r *round) map[rollout.Spot]rollout.Reading {
 	return out
 }
 
-// endpointErrors is the error rate at a cluster's endpoints of a service, that of its worst port.
-func endpointErrors(records map[federation.ServicePort]federation.HeldRecord, read routing.Reading, service federation.ServiceName) federation.Measure {
-	var out federation.Measure
+// endpointErrors has the known error rates at a cluster's endpoints of the gated services, each that of its worst port.
+func endpointErrors(records map[federation.ServicePort]federation.HeldRecord, read routing.Reading, gated *gatedServices) map[federation.ServiceName]federation.Measure {
+	if len(gated.by) == 0 {
+		return nil
+	}
+	out := map[federation.ServiceName]federation.Measure{}
 	for port, r := range records {
-		if port.Service == service && read.Age(r) <= freshRecord {
-			out = out.Worse(r.Errors)
+		if r.Errors.Known && gated.by[port.Service] != nil && read.Age(r) <= freshRecord {
+			out[port.Service] = out[port.Service].Worse(r.Errors)
 		}
 	}
 	return out

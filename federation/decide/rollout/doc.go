@@ -45,4 +45,5 @@
 //     coordinator decides, and how often they change, comes to the same end.
 //  5. A version that tightens residency or authorization (Tightens) holds at once, and
 //     nothing brings back one that is looser than it.
+//  6. With a gate, no wave begins while a cluster of those before it does not report.
 package rollout

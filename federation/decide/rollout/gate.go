@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -138,12 +139,12 @@ func (c change) count(w *watch, m measured) (failure, bool) {
 	}
 	if !reading.Version.Newer(s.version) {
 		// Nothing new; what has failed has failed still, as when the decision was not written.
-		f := c.compare(m, reading)
+		f := compareReading(*c.p.Rollout, m, reading)
 		f.readings = s.readings
 		return f, f.value != "" && s.failed
 	}
 	s.version = reading.Version
-	f := c.compare(m, reading)
+	f := compareReading(*c.p.Rollout, m, reading)
 	switch {
 	case f.value == "":
 		s.readings = 0
@@ -158,9 +159,14 @@ func (c change) count(w *watch, m measured) (failure, bool) {
 	return f, s.failed
 }
 
-// compare gives a failure with a value if the reading is worse than the plan allows.
-func (c change) compare(m measured, reading Reading) failure {
-	plan := *c.p.Rollout
+// Exceeds says whether a cluster's calls to a service are worse than a gate of the plan allows.
+func Exceeds(plan federation.RolloutPlan, calls federation.ServiceCalls) bool {
+	reading := Reading{Errors: calls.Errors, Latency: calls.Latency, LoneFailure: calls.LoneFailure}
+	return slices.ContainsFunc(quantities(plan), func(q quantity) bool { return compareReading(plan, measured{quantity: q}, reading).value != "" })
+}
+
+// compareReading gives a failure with a value if the reading is worse than the plan allows.
+func compareReading(plan federation.RolloutPlan, m measured, reading Reading) failure {
 	switch {
 	case m.quantity == errorRate && reading.LoneFailure && plan.MaxErrors.PerMille > 0:
 	case m.quantity == errorRate && reading.Errors.Known && reading.Errors.PerMille > plan.MaxErrors.PerMille:

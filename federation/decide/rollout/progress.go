@@ -16,7 +16,7 @@ type Standing struct {
 	Phase            federation.RolloutPhase
 	// Reason and Message are the record's; or ReasonNoPlan, ReasonAwaitsCoordinator, or
 	// ReasonHeld where it has none; or ReasonRefused while a cluster that it has come to
-	// refuses it.
+	// refuses it; or ReasonNotMeasured while the gates wait for a cluster's reports.
 	Reason, Message string
 	// Wave counts from 1; 0 is that none has begun. Waves is how many there are, 0
 	// without a plan.
@@ -92,6 +92,11 @@ func (s *Standing) count(p federation.Policy, r federation.Rollout, members map[
 	s.Waiting, s.Absent, s.Refused = m.behind, m.absent, refusals(p.ID, members, presence)
 	if s.Phase != federation.RolloutRolledBack {
 		s.Updated = len(m.there)
+	}
+	if s.Phase == federation.RolloutProgressing && awaitsReports(*p.Rollout, r.Wave, members, m) {
+		s.Reason = ReasonNotMeasured
+		s.Message = fmt.Sprintf("wave %d waits, because the gates get no report from %s: reconnect the operators there to the policy store, "+
+			"or move those clusters to the last wave", r.Wave+2, some(m.absent))
 	}
 	if s.Phase == federation.RolloutProgressing && len(m.refusing) > 0 {
 		s.Reason, s.Message = ReasonRefused, fmt.Sprintf("wave %d waits for clusters that refuse the policy", r.Wave+1)

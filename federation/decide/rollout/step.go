@@ -21,8 +21,6 @@ type Inputs struct {
 	// Reached are services that a policy decides without naming them, by name: what its gates
 	// look at.
 	Reached map[federation.PolicyID][]federation.ServiceName
-	// Unwatched are how many more there are, which nobody measures.
-	Unwatched map[federation.PolicyID]int
 	// Readings are what was measured last; where there is none, nothing is known.
 	Readings map[Spot]Reading
 	// Burning are services whose error budget burns too fast, by whose callers say so: no
@@ -55,9 +53,12 @@ const (
 	ReasonBudget     = "BudgetBurns"
 )
 
-// ReasonRefused is a Standing's only: what clusters refuse is told by themselves, and no
-// record is written for it.
-const ReasonRefused = "Refused"
+// These reasons are a Standing's only. They follow from the clusters' presences, and no record
+// is written for them.
+const (
+	ReasonRefused     = "Refused"
+	ReasonNotMeasured = "NotMeasured"
+)
 
 // State is what a coordinator remembers between two steps. The zero value is a new
 // coordinator's; one that has lost its office and won it again starts from it.

@@ -299,16 +299,6 @@ func TestAGatedWaveIsWatchedForAsLongAsAGateTakes(t *testing.T) {
 	}
 }
 
-func TestServicesThatNoGateWatchesAreCounted(t *testing.T) {
-	r := secondVersion(t, gatedAt(10, 0))
-	r.in.Unwatched = map[federation.PolicyID]int{shop: 36}
-	r.tick(21)
-	r.want(t, stands{2, 1, going, 1, ReasonWaveReached})
-	if m := r.record().Message; !strings.Contains(m, "no gate watched 36 more services") {
-		t.Error(m)
-	}
-}
-
 func TestHoldStopsAWaveAndLetsItGoOn(t *testing.T) {
 	r := secondVersion(t, canary(10*time.Second))
 	r.edit(func(p *federation.Policy) { p.Hold = true })

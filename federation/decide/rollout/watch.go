@@ -21,6 +21,10 @@ type watch struct {
 	// streaks are the measurements in a row that a gate did not let pass.
 	streaks map[measured]streak
 	behind  bool // a present cluster does not have it, or refuses it
+	// silent says that the gates wait for a cluster that does not report. The wave does not end before
+	// measuredAt, so that they have watched such a cluster after its return.
+	silent     bool
+	measuredAt time.Duration
 }
 
 // follow brings the watch up to date. Another rollout or wave is watched anew.
@@ -42,10 +46,19 @@ func (w watch) follow(c change, r federation.Rollout) watch {
 		}
 	}
 	w.behind = len(m.behind)+len(m.refusing) > 0
+	if w.silent = awaitsReports(*c.p.Rollout, r.Wave, c.in.Members, m); w.silent {
+		w.measuredAt = c.now + GateTime
+	}
 	if !w.behind && !w.whole {
 		w.whole, w.since = true, c.now
 	}
 	return w
+}
+
+// awaitsReports says whether the next wave must not begin because a gate cannot see a cluster of the
+// waves so far. The end of the last wave adds no risk, and waits for no such cluster.
+func awaitsReports(plan federation.RolloutPlan, wave int, members map[federation.ClusterName]federation.Member, m muster) bool {
+	return gated(plan) && len(m.absent) > 0 && wave < waves(plan, members)-1
 }
 
 // owed is the revision that a cluster must stand at to have what a record brings it: a
@@ -55,10 +68,10 @@ func owed(p federation.Policy, r federation.Rollout) uint64 { return max(p.Revis
 // left says whether the wave cannot end yet, and for how long still if nothing happens;
 // 0 is that time alone will not do.
 func (w watch) left(c change) (time.Duration, bool) {
-	if w.behind || !w.whole {
+	if w.behind || w.silent || !w.whole {
 		return 0, true
 	}
-	left := w.since + bake(*c.p.Rollout) - c.now
+	left := max(w.since+bake(*c.p.Rollout), w.measuredAt) - c.now
 	return left, left > 0
 }
 
@@ -80,9 +93,6 @@ func (w watch) unproved(c change, ended int) string {
 	}
 	if unknown := c.unknown(clusters); len(unknown) > 0 {
 		out += fmt.Sprintf("; unknown: %s", some(unknown))
-	}
-	if more := c.in.Unwatched[c.p.ID]; more > 0 && gated(*c.p.Rollout) {
-		out += fmt.Sprintf("; no gate watched %d more services, as so many cannot be measured at once", more)
 	}
 	if len(clusters) == 0 {
 		out += fmt.Sprintf("; no member is in the waves up to %d", ended)
