@@ -139,6 +139,8 @@ type Observations struct {
 	FenceWaits map[federation.ServiceName]string
 	// Presence is what the members tell in the policy store. Read only.
 	Presence map[federation.ClusterName]federation.Presence
+	// AbsentChecks has the last results of preflight checks in the members that have no presence now. Read only.
+	AbsentChecks map[federation.ClusterName]federation.Presence `json:",omitempty"`
 	// Holds are those of manual failback. HoldRecord is what the next leader must know of them; it is nil until this one
 	// has read its predecessor's, and another one after each change. Read only.
 	Holds      federation.Holds
