@@ -43,7 +43,7 @@ type HoldGroup struct {
 	Services []string `json:"services"`
 }
 
-// HoldRecord is the manual failback state that a cluster's leading operator saves for the next leader.
+// HoldRecord is what a cluster's leading operator saves for the next leader: the state of manual failback, and failed preflight checks.
 type HoldRecord struct {
 	Holds []HoldGroup `json:"holds,omitempty"`
 	// Serving lists the services that each cluster was seen to serve. A cluster can be held only for those services.
@@ -52,4 +52,6 @@ type HoldRecord struct {
 	Unserved map[ClusterName][]ServicePort `json:"unserved,omitempty"`
 	// Ended is as in MoveReport.
 	Ended []HoldGroup `json:"ended,omitempty"`
+	// Checks are those of MoveReport whose port has a failure in any cluster.
+	Checks []Finding `json:"checks,omitempty"`
 }

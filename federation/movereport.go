@@ -6,9 +6,9 @@ import (
 
 // Limits on destination checks (see Look) and on the lists in a MoveReport.
 const (
-	// LookTimeout is how long a planned move waits for the results of its checks.
+	// LookTimeout is how long a planned move waits for the results of one batch of checks.
 	LookTimeout = 5 * time.Second
-	// MaxLooks limits the destination checks that a member requests or runs at a time. MaxLookPorts limits the ports in one check.
+	// MaxLooks limits the destination checks that a member requests or runs at a time. MaxLookPorts limits the ports in one batch.
 	MaxLooks     = 16
 	MaxLookPorts = 128
 	// MaxMoveNotes bounds Calls and Remainders.

@@ -57,7 +57,7 @@ from its gateways and pods at once, and does not accept --wait, --ramp, --return
 --close-after.
 
 The command first prints what will move. Causeway then runs a preflight check, which
-takes up to 5 s to test up to 128 TCP service ports in the clusters that would receive
+takes up to 5 s for every 96 TCP service ports, in the clusters that would receive
 the calls. The command refuses to move calls to a cluster that fails. Causeway skips the
 check and that refusal for a service port that is already failing in the drained
 location, and for all ports if at least half of those that move are failing there. The

@@ -62,7 +62,7 @@ func (e *Engine) Explain(only func(federation.ServicePort) bool) ([]routing.Deci
 	return decisions, nil
 }
 
-// Look asks clusters to check their pods before a move, and reports whether they have finished or federation.LookTimeout has passed. The
+// Look asks clusters to check their pods before a move, and reports whether they have finished. Each batch of ports has federation.LookTimeout. The
 // results are then in View and Plan. It does not block: poll it with the same key. It calls what() only to build a new request, and assigns
 // the ID itself.
 func (e *Engine) Look(key string, what func() federation.Look) (done bool) {
@@ -70,13 +70,13 @@ func (e *Engine) Look(key string, what func() federation.Look) (done bool) {
 	l.underWay(e.View(), e.now())
 	l.mu.Lock()
 	look := l.all[key]
-	done = look != nil && look.done
+	done = look != nil && look.done()
 	l.mu.Unlock()
 	if look != nil {
 		return done
 	}
 	look = &ownLook{Look: what()}
-	look.ID, look.began = rand.Text(), e.now()
+	look.ID = rand.Text() // nobody has answered it, so Answered says whether anybody could
 	if len(look.Ports) == 0 || e.View().Answered(look.Look) {
 		return true
 	}
@@ -100,12 +100,20 @@ func (e *Engine) lookAtWave(p federation.Policy, callers []federation.ClusterNam
 		return plan.OfWave(world, p, callers)
 	}
 	var after plan.Plan
-	looking := !e.Look(fmt.Sprint("wave ", p.ID, p.Revision, len(callers)), func() federation.Look { before, _ := predict(); return before.Look() })
-	if !looking {
-		var err error
-		if after, err = predict(); err != nil {
-			return rollout.Outlook{Warning: "its destinations are unknown: " + err.Error()}
-		}
+	var err error
+	looking := !e.Look(fmt.Sprint("wave ", p.ID, p.Revision, len(callers)), func() federation.Look {
+		var before plan.Plan
+		before, err = predict()
+		return before.Look()
+	})
+	if !looking && err == nil {
+		after, err = predict()
+	}
+	switch {
+	case errors.Is(err, ErrNotLeading), errors.Is(err, ErrNotDecided): // the leader has just changed
+		return rollout.Outlook{Pending: true}
+	case err != nil:
+		return rollout.Outlook{Warning: "its destinations are unknown: " + err.Error()}
 	}
 	switch d := after.Decide(federation.MoveWave, looking); d.Action {
 	case federation.MoveWait:

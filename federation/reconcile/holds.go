@@ -64,6 +64,7 @@ func (s *State) updateHolds(r *round, paths map[federation.ClusterName][]table.P
 		h.record = &kept.Record
 		h.failures.recall(h.record)
 		h.ended.recall(h.record.Ended)
+		s.moves.looks.recall(r, h.record.Checks)
 	}
 	next := s.newHoldSet(r)
 	if recalls {
@@ -79,7 +80,7 @@ func (s *State) updateHolds(r *round, paths map[federation.ClusterName][]table.P
 	h.awaited = len(next.releases) > 0 && h.unread(r)
 	h.told, h.unheld = groupHolds(next.all, toldBefore), next.unheld(failures)
 	h.ended.update(r, next.ended)
-	record := federation.HoldRecord{Holds: groupHolds(next.all, nil), Ended: h.ended.told}
+	record := federation.HoldRecord{Holds: groupHolds(next.all, nil), Ended: h.ended.told, Checks: s.moves.looks.kept(r)}
 	if len(next.releases) > 0 {
 		h.failures.record(&record, s.degraded.decisions)
 	}

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 
@@ -30,6 +31,7 @@ type looks struct {
 
 type askedLook struct {
 	checks   []federation.OrderedCheck
+	orders   []federation.Order
 	began    time.Duration
 	answered bool
 	// known is the evidence from when the look began.
@@ -55,15 +57,26 @@ func (l *looks) update(r *round, served map[federation.ServicePort]table.Served)
 		one := was[look.ID]
 		if one == nil {
 			one = &askedLook{checks: ownChecks(r, look.Ports), began: r.now, known: r.evidence()}
+			one.orders = lookOrders(look.ID, one.checks)
 		}
-		l.asked[look.ID], one.answered = one, one.answered || !inDoubt && l.collect(r, look.ID, one, served)
+		l.asked[look.ID], one.answered = one, one.answered || !inDoubt && l.collect(r, one, served)
 		if one.answered {
 			answered = append(answered, look.ID)
 		} else {
-			orders = append(orders, federation.Order{Look: true, Run: look.ID, Checks: one.checks})
+			orders = append(orders, one.orders...)
 		}
 	}
 	return orders, answered
+}
+
+// lookOrders divides checks among as many orders as they need. There is at least one, which has the ID of the request.
+func lookOrders(id string, checks []federation.OrderedCheck) []federation.Order {
+	first := min(len(checks), federation.MaxOrderedChecks)
+	orders := []federation.Order{{Look: true, Run: id, Checks: checks[:first]}}
+	for more := range slices.Chunk(checks[first:], federation.MaxOrderedChecks) {
+		orders = append(orders, federation.Order{Look: true, Run: fmt.Sprint(id, "+", len(orders)), Checks: more})
+	}
+	return orders
 }
 
 // looksAt returns the destination checks requested of this cluster, sorted by ID. Any member may request one, because any member may
@@ -83,14 +96,16 @@ func looksAt(r *round, own []federation.Look) (out []federation.Look) {
 // collect records the results of a check once all gateways have reported or gatewaysTimeout has passed, and reports
 // whether it did. For each port it takes the gateway with the fewest failed checks, because real calls also avoid a gateway
 // that cannot reach the pods.
-func (l *looks) collect(r *round, id string, look *askedLook, served map[federation.ServicePort]table.Served) bool {
+func (l *looks) collect(r *round, look *askedLook, served map[federation.ServicePort]table.Served) bool {
 	best := map[federation.ServicePort][]federation.StandbyCheck{}
 	for g := range r.Gateways.reporting(r.now) {
-		results := worstResults(g.Report.Looks, id)
-		if awaited := len(look.checks) > 0 && len(results) == 0; awaited && r.now-look.began < gatewaysTimeout {
+		awaited := func(o federation.Order) bool {
+			return len(o.Checks) > 0 && !slices.ContainsFunc(g.Report.Looks, func(result table.LookResult) bool { return result.Look == o.Run })
+		}
+		if slices.ContainsFunc(look.orders, awaited) && r.now-look.began < gatewaysTimeout {
 			return false
 		}
-		for port, checks := range results {
+		for port, checks := range worstResults(g.Report.Looks, look.orders) {
 			if checks[0].Sent > 0 && (len(best[port]) == 0 || !checks[0].Fails() || len(checks) < len(best[port])) {
 				best[port] = checks
 			}
@@ -116,11 +131,11 @@ func (l *looks) collect(r *round, id string, look *askedLook, served map[federat
 }
 
 // worstResults has for each port the checks that have failed, or else the worst of the others.
-func worstResults(all []table.LookResult, id string) map[federation.ServicePort][]federation.StandbyCheck {
+func worstResults(all []table.LookResult, orders []federation.Order) map[federation.ServicePort][]federation.StandbyCheck {
 	out := map[federation.ServicePort][]federation.StandbyCheck{}
 	for _, result := range all {
 		switch have := out[result.Port]; {
-		case result.Look != id:
+		case !slices.ContainsFunc(orders, func(o federation.Order) bool { return o.Run == result.Look }):
 		case len(have) == 0 || have[0].Fails() && result.Check.Fails():
 			out[result.Port] = append(have, result.Check)
 		default:
@@ -130,32 +145,43 @@ func worstResults(all []table.LookResult, id string) map[federation.ServicePort]
 	return out
 }
 
-// findings deletes check results that have expired or whose pods were replaced, and returns the rest. Each port's first result
-// comes before any port's second, so that a report that is cut short has one for each; within that, the newest come first.
+// findings deletes check results that have expired or whose pods were replaced, and returns the rest.
 func (l *looks) findings(r *round, served map[federation.ServicePort]table.Served) []federation.Finding {
-	if len(l.found) == 0 {
-		return nil
-	}
-	var first, further []federation.Finding
 	for port, f := range l.found {
 		_, exported := served[port]
 		expired := !f.failed() && r.now-f.since > lookKept && !r.evidence().Disputed(port)
-		if expired || !exported || destination.Replaced(f.pods, destination.Sample(served[port].Endpoints)) {
+		tested := f.all[0]
+		if tested.Pods = f.pods; expired || !exported || destination.Outdated(tested, destination.Sample(served[port].Endpoints)) {
 			delete(l.found, port)
-		} else {
-			first, further = append(first, f.all[0]), append(further, f.all[1:]...)
 		}
 	}
-	newestFirst := func(a, b federation.Finding) int {
-		return cmp.Or(b.At.Compare(a.At), cmp.Compare(b.Failure, a.Failure), a.Service.Compare(b.Service))
-	}
-	slices.SortFunc(first, newestFirst)
-	slices.SortFunc(further, newestFirst)
-	return append(first, further...)
+	return l.results(r)
 }
 
-// ownChecks returns the checks to run on those of ports that this cluster exports. It skips a port whose checks would take the total above
-// MaxOrderedChecks.
+// results are sorted so that a report that is cut short loses the least. Each port's first result comes before any port's second.
+// Of the first ones, failures lead, then come the passes that another cluster's failure is compared with, and then the newest.
+func (l *looks) results(r *round) []federation.Finding {
+	var failed, compared, passed, further []federation.Finding
+	for port, f := range l.found {
+		switch {
+		case f.failed():
+			failed, further = append(failed, f.all[0]), append(further, f.all[1:]...)
+		case r.evidence().Disputed(port):
+			compared = append(compared, f.all[0])
+		default:
+			passed = append(passed, f.all[0])
+		}
+	}
+	lists := [][]federation.Finding{failed, compared, passed, further}
+	for _, list := range lists {
+		slices.SortFunc(list, func(a, b federation.Finding) int {
+			return cmp.Or(b.At.Compare(a.At), cmp.Compare(b.Failure, a.Failure), a.Service.Compare(b.Service))
+		})
+	}
+	return slices.Concat(lists...)
+}
+
+// ownChecks returns the checks to run on those of ports that this cluster exports.
 func ownChecks(r *round, ports []federation.ServicePort) (out []federation.OrderedCheck) {
 	var written []federation.DrillCheck
 	for _, d := range r.stored.Drills {
@@ -166,9 +192,7 @@ func ownChecks(r *round, ports []federation.ServicePort) (out []federation.Order
 	for _, port := range ports {
 		exports := r.stored.Exports[port.Service]
 		if i := slices.IndexFunc(exports, func(e federation.Export) bool { return e.Cluster == r.self }); i >= 0 {
-			if checks := checksOf(&exports[i], port, written); len(out)+len(checks) <= federation.MaxOrderedChecks {
-				out = append(out, checks...)
-			}
+			out = append(out, checksOf(&exports[i], port, written)...)
 		}
 	}
 	return out
@@ -207,5 +231,5 @@ func allowedRequests(e *federation.Export, port uint16, written []federation.Dri
 			out = append(out, c)
 		}
 	}
-	return out[:min(len(out), federation.MaxDrillChecks)]
+	return out
 }

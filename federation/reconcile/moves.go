@@ -15,6 +15,7 @@ import (
 // moves is this cluster's part in planned moves.
 type moves struct {
 	looks  looks
+	kept   keptChecks
 	calls  movedCalls
 	report federation.MoveReport
 	next   time.Duration
@@ -29,7 +30,7 @@ func (r *round) evidence() destination.Evidence {
 }
 
 func (v *View) evidence() destination.Evidence {
-	return destination.Gather(v.members(), v.Presence, v.DrillRuns)
+	return destination.Gather(v.members(), withAbsent(v.Presence, v.AbsentChecks), v.DrillRuns)
 }
 
 // FailedDestinations lists the exporters that drills, looks or callers have found to fail, by port.
@@ -39,7 +40,7 @@ func (v *View) FailedDestinations() []federation.Judgement { return v.evidence()
 func (v *View) Proofs(region federation.Region) map[federation.ServicePort]*explain.Proof {
 	members := v.members()
 	return explain.Proofs(v.DrillRuns, region, func(f federation.Finding) bool {
-		return members[f.Cluster].Region != region && destination.Replaced(f.Pods, destination.PodsOf(v.Presence[f.Cluster].Moves, f.Service))
+		return members[f.Cluster].Region != region && destination.Outdated(f, destination.PodsOf(v.Presence[f.Cluster].Moves, f.Service))
 	})
 }
 

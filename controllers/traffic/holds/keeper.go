@@ -1,11 +1,11 @@
 // Package holds saves in a ConfigMap which failed clusters are held as a last resort until a manual failback. These holds
-// then survive a change of leader, even if the policy store is unreachable.
+// then survive a change of leader, even if the policy store is unreachable. So do failed preflight checks.
 //
 // It owns that ConfigMap. The engine decides which clusters are held. The package runs only in the leading operator.
 //
 // Invariants:
 //  1. A leader reads the ConfigMap before writing it, and never overwrites a later leader's record.
-//  2. A federation without manual failback gets no ConfigMap.
+//  2. A federation without manual failback or a failed check gets no ConfigMap.
 package holds
 
 import (

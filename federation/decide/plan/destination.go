@@ -102,7 +102,7 @@ func (p Plan) LookAgain() federation.Look {
 
 func lookAt(services []Service) (look federation.Look) {
 	for _, s := range services {
-		if s.Port.Protocol == federation.UDP || len(look.Ports) == federation.MaxLookPorts {
+		if s.Port.Protocol == federation.UDP {
 			continue
 		}
 		look.Ports, look.Clusters = append(look.Ports, s.Port), append(look.Clusters, s.Sources...)
