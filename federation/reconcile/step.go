@@ -104,6 +104,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	s.relays = r.Gateways.relays(s.relays, now)
 	s.policies.update(r)
 	s.fences.update(r, s.policies.Followed)
+	s.moves.kept.update(r, &s.moves.looks)
 
 	var out Output
 	var decisions map[federation.ServicePort]routing.Decision
@@ -128,6 +129,8 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	}
 	if loaded && in.Epoch != 0 {
 		out.Presence.Moves, out.Looks = s.moveReport(r, offer)
+	} else if in.Epoch != 0 {
+		out.Presence.Moves.Checks = s.moves.looks.kept(r)
 	}
 	changes := s.routes.router.Changes() + s.degraded.changes
 	out.Failovers = s.failovers.look(decisions, changes)
@@ -135,6 +138,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	out.AdviceChanged = s.advised.look(decisions, changes)
 	out.View = s.view(r, links)
 	out.View.Own, out.View.Drains, out.View.Decisions = own, drains, decisions
+	out.View.AbsentChecks = s.moves.kept.absent
 	out.View.Diagnoses = s.diagnoses.update(r, out.View)
 	return out
 }
@@ -285,7 +289,7 @@ func (s *State) World() (world plan.World, ok bool) {
 	return plan.World{
 		Inputs: fleet.Inputs, State: fleet.State, Now: fleet.Now, InForce: fleet.InForce, Legs: fleet.Legs,
 		Published: last.Spec.admitted(last.stored.Policies), Locations: last.Spec.Locations,
-		Rates: fleet.Rates, Presence: last.stored.Presence, Runs: last.stored.DrillRuns,
+		Rates: fleet.Rates, Presence: withAbsent(last.stored.Presence, s.moves.kept.absent), Runs: last.stored.DrillRuns,
 	}, true
 }
 
