@@ -53,10 +53,7 @@ func TestEveryPortOfEveryPreflightCheckIsRequested(t *testing.T) {
 }
 
 func TestAWaveWaitsUntilANewLeaderCanCheckIt(t *testing.T) {
-	e := &Engine{state: reconcile.NewState(reconcile.Config{})}
-	e.role.Store(&role{epoch: 1})
-	e.view.Store(&reconcile.View{})
-	if got := e.lookAtWave(federation.Policy{}, nil); got != (rollout.Outlook{Pending: true}) {
+	if got := ready(t).lookAtWave(westFirst(), nil); got != (rollout.Outlook{Pending: true}) {
 		t.Errorf("%+v", got)
 	}
 }
