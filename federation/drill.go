@@ -247,8 +247,12 @@ const (
 	MaxDrillHistory = 20
 	// DrillBuckets is how many buckets a reading counts connections in.
 	DrillBuckets = 16
-	// MaxDrillPorts bounds the service ports that one gateway measures in a run.
-	MaxDrillPorts = 16
+	// MaxDrillPorts bounds the service ports that one cluster measures in a run. A run with more is refused before its fault.
+	MaxDrillPorts = 1000
+	// BasicDrillPorts bounds them without Order.AllPorts, and in release 0.10.
+	BasicDrillPorts = 16
+	// MaxGatewayReadings bounds the readings of all runs in one gateway's report, and MaxDrillOrderChecks the checks in one run's order.
+	MaxGatewayReadings, MaxDrillOrderChecks = 2 * MaxDrillPorts, 2 * MaxDrillPorts
 	// MaxDrillReadings bounds the readings of one run, and of one cluster's presence.
 	MaxDrillReadings = 64
 )
@@ -342,6 +346,8 @@ type Order struct {
 	Inject bool
 	// Measure: connections of this cluster's clients are measured.
 	Measure bool
+	// AllPorts says that the operator and the coordinator take the readings of MaxDrillPorts ports.
+	AllPorts bool
 	// AtPods: the gateways that do not measure inject the fault between their pods and the clusters of Cuts.
 	// The others measure on requests.
 	AtPods bool

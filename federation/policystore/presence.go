@@ -161,6 +161,17 @@ func outline(p federation.Presence) federation.Presence {
 			Steady: some(r.Steady), Failback: some(r.Failback), Failed: min(r.Failed, 1), FailbackFailed: min(r.FailbackFailed, 1),
 		})
 	}
+	scopes := p.DrillScopes
+	p.DrillScopes = nil
+	for _, s := range scopes {
+		if all := s.Summary; all != nil {
+			s.Summary = &federation.DrillSummary{
+				Measured: all.Measured, Failing: min(all.Failing, 1), Unfinished: min(all.Unfinished, 1), Checking: all.Checking,
+				Failed: min(all.Failed, 1), Recovery: some(all.Recovery), Failback: some(all.Failback),
+			}
+		}
+		p.DrillScopes = append(p.DrillScopes, s)
+	}
 	for _, c := range calls { // guards look at their errors
 		c.Latency = 0
 		p.Calls = append(p.Calls, c)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
+	"github.com/causeway-mesh/causeway/federation/decide/drill"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 )
 
@@ -53,11 +54,13 @@ func (s *State) presence(r *round) federation.Presence {
 		p.advance(r, s.routes.revision, s.routes.table.Version)
 	}
 	s.agreement.update(r)
+	scopes := p.drills.scopes(r, &s.routes.table)
+	readings, scopes = drill.Report(readings, scopes, r.stored.DrillRuns, r.stored.Members)
 
 	return federation.Presence{
 		Authors: s.agreement.authors, Locations: s.agreement.locations, Rates: p.rates.update(r, s.diagnoses.report),
 		Applied: p.applied, Calls: s.budgets.withBurning(p.calls), Drills: readings, Refusals: refusals, Obstacles: faultObstacles(r), Faults: faultStatuses(r),
-		DrillScopes: p.drills.scopes(r, &s.routes.table),
+		DrillScopes: scopes,
 		Unaccepted:  r.Local.Unaccepted[:min(len(r.Local.Unaccepted), federation.MaxUnaccepted)],
 	}
 }

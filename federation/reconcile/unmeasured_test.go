@@ -206,3 +206,26 @@ func TestAClusterSaysHowManyPortsItHasToMeasure(t *testing.T) {
 		}
 	}
 }
+
+func TestAClusterWithManyPortsReportsItsTotalAndItsWorst(t *testing.T) {
+	r, st := ready(), stored()
+	run := federation.DrillRun{Name: "d", Run: "1", Phase: federation.DrillInjected}
+	run.DrillSpec.Target.Cluster, run.Total.Run = "us-west", run.Run
+	st.DrillRuns = map[string]federation.DrillRun{"d": run}
+	r.store(st)
+	report := table.GatewayReport{Instance: "gw-1"}
+	for n := range uint16(200) {
+		report.Drills = append(report.Drills, federation.DrillReading{
+			Drill: "d", Run: "1", Service: federation.ServicePort{Service: checkout, Port: 1 + n}, Injected: true, Connections: 10, Steady: time.Second,
+		})
+	}
+	report.Drills[170].Steady = 9 * time.Second
+	r.report(report)
+	p := r.step().Presence
+	if len(p.Drills) > federation.MaxDrillReadings || p.Drills[0].Steady != 9*time.Second {
+		t.Errorf("%d readings, which begin with %+v", len(p.Drills), p.Drills[0])
+	}
+	if got := p.DrillScopes[0].Summary; got == nil || got.Measured != 200 || got.Recovery != 9*time.Second || got.Connections != 2000 {
+		t.Errorf("the summary is %+v", got)
+	}
+}

@@ -23,6 +23,11 @@ type run struct {
 	// due is when the next connection of the measurement is begun, turn counts them.
 	due  time.Duration
 	turn int
+	// checksDue is when the rate of checks allows the next one, and checksTurn counts the ports that were looked at for them.
+	checksDue  time.Duration
+	checksTurn int
+	// ports are those that are measured, by name.
+	ports []federation.ServicePort
 	// failure is why the fault was not in force for its whole time; empty is that it was.
 	failure string
 }

@@ -17,4 +17,5 @@
 //  2. A run whose fault has ended is not broken again.
 //  3. What is not named by an order is not touched.
 //  4. A fault that fails ends at once, and its readings have no times.
+//  5. A run begins at most federation.DrillRate probes a second, and as many checks, however many ports it measures.
 package fault

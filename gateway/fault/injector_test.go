@@ -190,7 +190,7 @@ func TestEachOfManyServicesIsAskedTenTimesASecond(t *testing.T) {
 	order.Measure = true
 	i.Order([]federation.Order{order})
 	meters := map[federation.ServicePort]*meter{}
-	for n := range federation.MaxDrillPorts {
+	for n := range federation.BasicDrillPorts {
 		port := federation.ServicePort{Port: uint16(n)} //nolint:gosec // a few
 		meters[port] = &meter{port: port}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -14,8 +15,8 @@ import (
 
 const (
 	// probeEvery is the longest pause between two connections of a measurement: open-loop, so
-	// that a slow one delays no other. They go to the services in turn, to each once in portEvery:
-	// a recovery is known no better than that.
+	// that a slow one delays no other. They go to the services in turn, to each once in portEvery, or as
+	// often as federation.DrillRate allows: a recovery is known no better than that.
 	probeEvery = 50 * time.Millisecond
 	portEvery  = 100 * time.Millisecond
 )
@@ -51,7 +52,14 @@ func (i *Injector) measure(ctx context.Context, now time.Duration, probes *sync.
 				m.lookDegraded(degraded, now)
 			}
 			i.markAnswers(r, m)
-			i.sendChecks(ctx, r, m, now, probes)
+		}
+		if len(r.ports) != len(meters) {
+			r.ports = slices.SortedFunc(maps.Keys(meters), federation.ServicePort.Compare)
+		}
+		r.checksDue = max(r.checksDue, now-firstEvery)
+		for n := 0; n < len(meters) && r.checksDue <= now; n++ {
+			i.sendChecks(ctx, r, meters[r.ports[r.checksTurn%len(meters)]], now, probes)
+			r.checksTurn++
 		}
 		i.probe(ctx, r, meters, now, probes)
 	}
@@ -60,14 +68,9 @@ func (i *Injector) measure(ctx context.Context, now time.Duration, probes *sync.
 // probe begins the next connection if it is due, to the services in turn.
 func (i *Injector) probe(ctx context.Context, r *run, meters map[federation.ServicePort]*meter, now time.Duration, probes *sync.WaitGroup) {
 	for len(meters) > 0 && now >= r.due {
-		ports := make([]federation.ServicePort, 0, len(meters))
-		for port := range meters {
-			ports = append(ports, port)
-		}
-		slices.SortFunc(ports, federation.ServicePort.Compare)
-		m := meters[ports[r.turn%len(ports)]]
+		m, pause := meters[r.ports[r.turn%len(meters)]], federation.ProbeInterval(len(meters))/time.Duration(len(meters))
 		r.turn++
-		r.due = max(r.due+min(probeEvery, portEvery/time.Duration(len(ports))), now-probeEvery) // a starved gateway makes no burst
+		r.due = max(r.due+pause, now-probeEvery) // a starved gateway makes no burst
 		order := r.Order
 		probes.Go(func() {
 			began := i.deps.Now()
@@ -167,8 +170,8 @@ func leads(r table.Route, home federation.ClusterName) bool {
 	return false
 }
 
-// concerned are the imported ports that an order's target serves: first those with checks of the drill's own, then
-// those that go there now, then by name.
+// concerned are the imported ports that an order's target serves. Of too many it prefers those with checks of the
+// drill's own, then those that go there now, then by name.
 func concerned(t *table.Table, o federation.Order) []federation.ServicePort {
 	var first, rest []federation.ServicePort
 	for port, route := range t.Routes {
@@ -182,9 +185,16 @@ func concerned(t *table.Table, o federation.Order) []federation.ServicePort {
 	}
 	slices.SortFunc(first, federation.ServicePort.Compare)
 	slices.SortFunc(rest, federation.ServicePort.Compare)
-	all := append(first, rest...)
+	all, limit := append(first, rest...), federation.BasicDrillPorts
+	if o.AllPorts {
+		limit = federation.MaxDrillPorts
+	}
+	if len(all) <= limit {
+		return all
+	}
+	o.Checks = slices.DeleteFunc(slices.Clone(o.Checks), func(c federation.OrderedCheck) bool { return c.Request.Method == "" })
 	slices.SortStableFunc(all, func(a, b federation.ServicePort) int { return ownChecks(o, b) - ownChecks(o, a) })
-	return all[:min(len(all), federation.MaxDrillPorts)]
+	return all[:limit]
 }
 
 // Readings are what is measured, or was measured last, by drill and service. It sums up outside of
@@ -198,10 +208,17 @@ func (i *Injector) Readings() []federation.DrillReading {
 	}
 	i.mu.Lock()
 	var all []one
+	limit := federation.MaxDrillReadings // an operator of release 0.10 refuses a report with more
 	for r, meters := range i.meters {
 		if r.ended > 0 && i.deps.Now()-r.ended > told {
 			delete(i.meters, r)
 			continue
+		}
+		if r.ended > 0 && len(meters) > federation.BasicDrillPorts { // they would displace those of the next run
+			continue
+		}
+		if r.AllPorts && r.ended == 0 {
+			limit = federation.MaxGatewayReadings
 		}
 		for _, m := range meters {
 			all = append(all, one{*r, *m, i.answers(r, m), checkResults(m.checks)}) // samples are only ever appended to
@@ -221,7 +238,7 @@ func (i *Injector) Readings() []federation.DrillReading {
 	slices.SortFunc(out, func(a, b federation.DrillReading) int {
 		return cmp.Or(cmp.Compare(a.Drill, b.Drill), cmp.Compare(a.Run, b.Run), a.Service.Compare(b.Service))
 	})
-	return out[:min(len(out), federation.MaxDrillReadings)]
+	return out[:min(len(out), limit)]
 }
 
 // standbys splits a route's clusters. One that is drained or cut off is a standby only if there is no other.
@@ -285,6 +302,7 @@ func (i *Injector) sendChecks(ctx context.Context, r *run, m *meter, now time.Du
 		if c.begun, c.due = c.begun+1, now+checkEvery; c.begun < firstChecks {
 			c.due = now + firstEvery
 		}
+		r.checksDue += time.Second / federation.DrillRate
 		sending.Go(func() {
 			bounded, cancel := context.WithTimeout(ctx, checkTimeout)
 			defer cancel()

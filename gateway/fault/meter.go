@@ -162,7 +162,7 @@ func steadyFrom(all []sample, r *run) (first int, found bool) {
 				missed--
 			}
 		}
-		if first <= n && s.began-all[first].began >= row {
+		if first <= n && s.began-all[first].began >= row && n-first >= 2*missed { // a row may have only two probes
 			return first, true
 		}
 	}

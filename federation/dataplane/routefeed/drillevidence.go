@@ -22,8 +22,8 @@ func orderedChecksToPB(all []federation.OrderedCheck) (out []*pb.OrderedCheck) {
 }
 
 // orderedChecksFromPB leaves out those that this release may not send. They then prove nothing.
-func orderedChecksFromPB(all []*pb.OrderedCheck) (out []federation.OrderedCheck) {
-	for _, c := range all[:min(len(all), federation.MaxOrderedChecks)] {
+func orderedChecksFromPB(all []*pb.OrderedCheck, limit int) (out []federation.OrderedCheck) {
+	for _, c := range all[:min(len(all), limit)] {
 		port, err := portFromPB(c.GetPort())
 		one := federation.OrderedCheck{Port: port, Health: checkFromPB(c.GetHealth()), AppProtocol: c.GetAppProtocol()}
 		invalid := one.Health.Validate()

@@ -2,6 +2,7 @@ package routefeed
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -15,6 +16,10 @@ const (
 	maxCuts   = 4096
 )
 
+// allPorts is the method of a check that stands for Order.AllPorts. A gateway of release 0.10 leaves out a check that it
+// cannot send, and an operator of that release, which refuses a report with many readings, never orders this one.
+const allPorts = "AllPorts"
+
 func ordersToPB(orders []federation.Order) *pb.OperatorMessage {
 	out := &pb.Orders{}
 	for _, o := range orders {
@@ -26,6 +31,9 @@ func ordersToPB(orders []federation.Order) *pb.OperatorMessage {
 			Drill: o.Drill, Run: o.Run, Inject: o.Inject, Measure: o.Measure, TtlUs: micros(o.TTL), LongestUs: micros(o.Longest),
 			Fault: string(o.Fault.Kind), Part: uint32(o.Fault.Part), DelayUs: micros(o.Fault.Delay), JitterUs: micros(o.Fault.Jitter),
 			SlowUs: micros(o.Slow), AtPods: o.AtPods, CheckStandbys: o.CheckStandbys, Checks: orderedChecksToPB(o.Checks),
+		}
+		if o.AllPorts {
+			one.Checks = append(one.Checks, &pb.OrderedCheck{Method: allPorts})
 		}
 		for _, c := range o.Cuts {
 			one.Cuts = append(one.Cuts, &pb.Cut{
@@ -44,12 +52,13 @@ func ordersFromPB(in *pb.Orders) ([]federation.Order, error) {
 	}
 	var out []federation.Order
 	for _, o := range in.GetLooks()[:min(len(in.GetLooks()), federation.MaxLooks)] {
-		out = append(out, federation.Order{Look: true, Run: o.GetRun(), Checks: orderedChecksFromPB(o.GetChecks())})
+		out = append(out, federation.Order{Look: true, Run: o.GetRun(), Checks: orderedChecksFromPB(o.GetChecks(), federation.MaxOrderedChecks)})
 	}
 	for _, o := range in.GetOrders() {
 		one := federation.Order{
 			Drill: o.GetDrill(), Run: o.GetRun(), Inject: o.GetInject(), Measure: o.GetMeasure(), AtPods: o.GetAtPods(),
-			CheckStandbys: o.GetCheckStandbys(), Checks: orderedChecksFromPB(o.GetChecks()),
+			AllPorts:      slices.ContainsFunc(o.GetChecks(), func(c *pb.OrderedCheck) bool { return c.GetMethod() == allPorts }),
+			CheckStandbys: o.GetCheckStandbys(), Checks: orderedChecksFromPB(o.GetChecks(), federation.MaxDrillOrderChecks),
 			TTL: span(o.GetTtlUs()), Longest: span(o.GetLongestUs()), Slow: span(o.GetSlowUs()),
 			Fault: federation.Fault{
 				Kind: federation.FaultKind(o.GetFault()), Part: uint16(min(o.GetPart(), 1000)), //nolint:gosec // bounded
@@ -90,8 +99,8 @@ func readingsToPB(in []federation.DrillReading) []*pb.DrillReading {
 }
 
 func readingsFromPB(in []*pb.DrillReading) ([]federation.DrillReading, error) {
-	if len(in) > federation.MaxDrillReadings {
-		return nil, fmt.Errorf("%d readings of drills, at most %d are allowed", len(in), federation.MaxDrillReadings)
+	if len(in) > federation.MaxGatewayReadings {
+		return nil, fmt.Errorf("%d readings of drills, at most %d are allowed", len(in), federation.MaxGatewayReadings)
 	}
 	var out []federation.DrillReading
 	for _, r := range in {

@@ -1,6 +1,7 @@
 package routefeed
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -48,5 +49,23 @@ func TestReadingsOfDrillsTravel(t *testing.T) {
 	got, err := reportFromPB(reportToPB(want))
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("%v\n%s", err, d)
+	}
+}
+
+func TestAllPortsTravelsAsACheckThatIsNeverSent(t *testing.T) {
+	want := anOrder()
+	want.AllPorts = true
+	got, err := ordersFromPB(ordersToPB([]federation.Order{want}).GetOrders())
+	if d := cmp.Diff([]federation.Order{want}, got); err != nil || d != "" {
+		t.Errorf("%v\n%s", err, d)
+	}
+}
+
+func TestAReportHoldsTheReadingsOfAllPorts(t *testing.T) {
+	for n, accepted := range map[int]bool{federation.MaxGatewayReadings: true, federation.MaxGatewayReadings + 1: false} {
+		report := table.GatewayReport{Instance: "gw-0", Drills: slices.Repeat([]federation.DrillReading{{Service: checkout}}, n)}
+		if _, err := reportFromPB(reportToPB(report)); (err == nil) != accepted {
+			t.Errorf("%d readings: %v", n, err)
+		}
 	}
 }

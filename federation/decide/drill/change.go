@@ -61,7 +61,7 @@ func (c change) step() (*federation.DrillRun, *watch) {
 		r, w := c.advance()
 		if w != nil {
 			all, dead := sorted(w.readings), struck(r.DrillSpec, c.in.Members)
-			r.Total, r.Readings = total(*r, dead, all), kept(r.DrillSpec, dead, all, room(r.Phase))
+			r.Total, r.Readings = total(*r, dead, all, w.summaries), kept(r.DrillSpec, dead, all, room(r.Phase))
 			if !r.Phase.Active() {
 				seen := c.coverage(*w)
 				r.Proofs, r.Findings = c.proofs(*r, all, seen), c.findings(*r, all, seen)
@@ -191,7 +191,7 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 	if put := c.guard(r); put != nil {
 		return put, &w
 	}
-	if c.now-w.marked >= window {
+	if c.now-w.marked >= max(window, (enough+2)*w.summaries.interval()) { // rare probes take longer to be enough
 		w.mark, w.marked = w.readings, c.now
 	}
 	lasted := c.now - w.since[r.Phase]
@@ -206,10 +206,10 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 	default:
 		away := c.away(r.DrillSpec.Target, w.present)
 		switch {
-		case away == "" && (lasted >= c.homeward(w) || lasted >= baseline && restored(w.readings)):
+		case away == "" && (lasted >= c.homeward(w) || lasted >= baseline && w.restored()):
 			all := sorted(w.readings)
-			r.Phase, r.Reason, r.Message = Judge(r.DrillSpec, struck(r.DrillSpec, c.in.Members), all)
-			r.Message += c.blindSpots(all)
+			r.Phase, r.Reason, r.Message = judge(r.DrillSpec, struck(r.DrillSpec, c.in.Members), all, w.summaries)
+			r.Message += c.blindSpots(all) + w.summaries.note()
 			if why := unattested(r); why != "" && r.Phase == federation.DrillPassed {
 				r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonNotMeasured, why
 			}
@@ -224,9 +224,12 @@ func (c change) advance() (*federation.DrillRun, *watch) {
 // ready begins the fault once connections have been measured without it, and none fails any
 // more: a machine may have stood still for a moment.
 func (c change) ready(r federation.DrillRun, w watch, lasted time.Duration) (*federation.DrillRun, *watch) {
-	worst, failed := federation.DrillReading{}, uint64(0)
-	for _, one := range w.readings {
-		failed += uint64(one.Failed)
+	if text := w.tooManyPorts(); text != "" {
+		return c.refuse(r, ReasonNotMeasured, text), &w
+	}
+	all := sorted(w.readings)
+	worst, failed := federation.DrillReading{}, uint64(w.summaries.sum(all).Failed)
+	for _, one := range all {
 		if one.Failed > worst.Failed {
 			worst = one
 		}
@@ -235,17 +238,19 @@ func (c change) ready(r federation.DrillRun, w watch, lasted time.Duration) (*fe
 		w.failed, w.failedAt = failed, c.now
 	}
 	whole := failed == 0 || c.now-w.failedAt >= calm
-	s, all, heard := r.DrillSpec, sorted(w.readings), lasted >= baseline && c.heard(w) && !checking(w.readings)
+	s, timeout := r.DrillSpec, baselineMax+w.summaries.checkTime()
+	heard := lasted >= baseline+w.summaries.interval() && c.heard(w) && !checking(w.readings) && w.summaries.checkTime() == 0
 	switch flaw := standbyFlaw(all, minRise, clearly); {
 	case flaw != "" && (!s.Force || s.ChecksOnly):
 		r.Phase, r.Reason, r.Message = federation.DrillFailed, ReasonStandbyFails, flaw+"; no fault was injected"
 		return &r, &w
-	case s.ChecksOnly && (heard || lasted >= baselineMax):
+	case s.ChecksOnly && (heard || lasted >= timeout):
 		r.Phase, r.Reason, r.Message = judgeChecks(s, all)
+		r.Message += w.summaries.note()
 		r = c.coverage(w).qualify(r)
 		return &r, &w
 	case whole && heard:
-	case lasted < baselineMax:
+	case lasted < timeout:
 		return &r, &w
 	case !whole:
 		return c.refuse(r, ReasonUnhealthy, fmt.Sprintf("%s from %s to %s fail already, without any fault", Unit(r.DrillSpec), worst.Client, worst.Service)), &w

@@ -111,7 +111,7 @@ func Checks(s federation.DrillSpec, all map[federation.ClusterName]federation.Me
 			out = append(out, healthChecks(exports[service])...)
 		}
 	}
-	return out[:min(len(out), federation.MaxOrderedChecks)]
+	return out[:min(len(out), federation.MaxDrillOrderChecks)]
 }
 
 // healthChecks has each distinct health check of a service's exports once.

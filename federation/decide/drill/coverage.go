@@ -14,6 +14,9 @@ type coverage struct {
 	readings map[reader]federation.DrillReading
 	// short are the calling clusters that have fewer readings than ports.
 	short map[federation.ClusterName]portCount
+	// hidden are the clusters with ports that have failed, and unfinished those with ports that have no result, among the
+	// ports that only their summaries count.
+	hidden, unfinished []federation.ClusterName
 	// unchecked are the services for which a check that the drill asks for has no result.
 	unchecked map[federation.ServiceName]bool
 }
@@ -23,9 +26,23 @@ type portCount struct{ reported, due int }
 
 func (c change) coverage(w watch) coverage {
 	out := coverage{readings: w.readings, short: map[federation.ClusterName]portCount{}, unchecked: c.unchecked(sorted(w.readings))}
-	reported := map[federation.ClusterName]int{}
-	for at := range w.readings {
+	reported, failures := map[federation.ClusterName]int{}, map[federation.ClusterName]int{}
+	spec, dead := c.run.DrillSpec, struck(c.run.DrillSpec, c.in.Members)
+	for at, r := range w.readings {
 		reported[at.cluster]++
+		if len(w.summaries) > 0 && fails(spec, dead, r) {
+			failures[at.cluster]++
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.summaries)) {
+		s := w.summaries[name]
+		reported[name] = s.Measured
+		if s.Failing > failures[name] {
+			out.hidden = append(out.hidden, name)
+		}
+		if spec.ChecksOnly && s.Checking || !spec.ChecksOnly && s.Unfinished > 0 {
+			out.unfinished = append(out.unfinished, name)
+		}
 	}
 	for name, m := range c.in.Members {
 		o, concerned := Orders(name, c.run, c.in.Members)
@@ -34,8 +51,8 @@ func (c change) coverage(w watch) coverage {
 		}
 		n := reported[name]
 		due, stated := w.scopes[name]
-		if !stated && (n == 0 && len(m.Gateways) > 0 || n >= federation.MaxDrillPorts) { // it may import all that there is
-			due = c.exportedPorts(o.Cuts)
+		if !stated && (n == 0 && len(m.Gateways) > 0 || n >= federation.BasicDrillPorts) { // it may import all that there is
+			due = len(c.exportedPorts(o.Cuts))
 		}
 		if n < due {
 			out.short[name] = portCount{n, due}
@@ -44,8 +61,8 @@ func (c change) coverage(w watch) coverage {
 	return out
 }
 
-// exportedPorts counts the drilled TCP ports that are exported at the other end of some cuts.
-func (c change) exportedPorts(cuts []federation.Cut) int {
+// exportedPorts are the drilled TCP ports that are exported at the other end of some cuts.
+func (c change) exportedPorts(cuts []federation.Cut) map[federation.ServicePort]bool {
 	ports := map[federation.ServicePort]bool{}
 	for service, exports := range c.in.World.Inputs.Exports {
 		for _, e := range exports {
@@ -60,7 +77,7 @@ func (c change) exportedPorts(cuts []federation.Cut) int {
 			}
 		}
 	}
-	return len(ports)
+	return ports
 }
 
 // unchecked finds the services whose checks were the drill's purpose, and have not ended, were not sent, or were sent
@@ -110,12 +127,34 @@ func (v coverage) silent() []federation.ClusterName {
 
 // covers says whether nothing is missing for a port. Only then may the run pass the port's standbys.
 func (v coverage) covers(port federation.ServicePort) bool {
+	omits := func(name federation.ClusterName) bool { return v.omits(name, port) }
 	for name := range v.short {
-		if _, reported := v.readings[reader{name, port}]; !reported {
+		if omits(name) {
 			return false
 		}
 	}
-	return !v.unchecked[port.Service]
+	return !v.unchecked[port.Service] && !v.mayHaveFailed(port) && !slices.ContainsFunc(v.unfinished, omits)
+}
+
+// mayHaveFailed says whether a port may be among the failures that a cluster has only counted. No earlier pass of it stands then.
+func (v coverage) mayHaveFailed(port federation.ServicePort) bool {
+	return slices.ContainsFunc(v.hidden, func(name federation.ClusterName) bool { return v.omits(name, port) })
+}
+
+func (v coverage) omits(name federation.ClusterName, port federation.ServicePort) bool {
+	_, reported := v.readings[reader{name, port}]
+	return !reported
+}
+
+// tooManyPorts names a cluster that imports more ports than it can measure, or returns "".
+func (w watch) tooManyPorts() string {
+	for _, name := range slices.Sorted(maps.Keys(w.scopes)) {
+		if n := w.scopes[name]; n > federation.MaxDrillPorts {
+			return fmt.Sprintf("%s imports %d TCP ports from the target, and a drill measures %d at most: narrow it with target.service or "+
+				"target.except, or drill one cluster at a time; no fault was injected", name, n, federation.MaxDrillPorts)
+		}
+	}
+	return ""
 }
 
 // gaps describes what is missing, with the remedies. It is "" if the coverage is complete.
@@ -130,8 +169,8 @@ func (v coverage) gaps() string {
 		}
 	}
 	if len(partial) > 0 {
-		parts = append(parts, fmt.Sprintf("only %s were measured: a drill measures %d ports at most, so narrow it with target.service or target.except",
-			some(partial), federation.MaxDrillPorts))
+		parts = append(parts, fmt.Sprintf("only %s were measured: run `causewayctl check` there, and upgrade operators and gateways "+
+			"of release 0.10, which measure %d ports at most", some(partial), federation.BasicDrillPorts))
 	}
 	for service := range v.unchecked {
 		unchecked = append(unchecked, service.String())
@@ -144,6 +183,10 @@ func (v coverage) gaps() string {
 
 // qualify adds the gaps to the verdict of a run that has ended. A missed objective remains the reason; a pass does not.
 func (v coverage) qualify(r federation.DrillRun) federation.DrillRun {
+	if names := slices.Concat(v.hidden, v.unfinished); len(names) > 0 && r.Phase == federation.DrillPassed {
+		r.Phase, r.Reason = federation.DrillFailed, ReasonNotMeasured
+		r.Message = fmt.Sprintf("%s has ports that failed or have no result, and could not report them: run the drill again", names[0])
+	}
 	gaps := v.gaps()
 	if gaps == "" {
 		return r

@@ -96,15 +96,15 @@ func TestARunWithoutTheClusterThatFoundAFailureDoesNotClearIt(t *testing.T) {
 	}
 }
 
-func TestPortsBeyondTheLimitHaveNotPassed(t *testing.T) {
+func TestPortsThatAnOlderClusterLeavesOutHaveNotPassed(t *testing.T) {
 	r := newRig(t)
-	r.callers(federation.MaxDrillPorts + 1)
+	r.callers(federation.BasicDrillPorts + 1)
 	r.ask("d", "a", forced)
-	run := r.play(federation.MaxDrillPorts, allReport)
+	run := r.play(federation.BasicDrillPorts, allReport)
 	if run.Reason != ReasonNotMeasured || !strings.Contains(run.Message, "16 of 17") {
 		t.Errorf("%s: %s", run.Reason, run.Message)
 	}
-	if len(run.Proofs) != federation.MaxDrillPorts || !run.Proofs[0].Passed || run.Readings[0].Steady == 0 {
+	if len(run.Proofs) != federation.BasicDrillPorts || !run.Proofs[0].Passed || run.Readings[0].Steady == 0 {
 		t.Errorf("the ports that were measured have %d proofs, and the reading %+v", len(run.Proofs), run.Readings[0])
 	}
 }

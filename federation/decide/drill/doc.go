@@ -25,4 +25,6 @@
 //  7. A pass names its evidence. A standby that fails a check before the fault ends the run without one, unless it is forced.
 //  8. A run passes only if every calling cluster has reported on every port that it has to measure, and every check of the drill has a result.
 //  9. No total is better than the worst reading, whether the run has space for that reading or not.
+//
+// 10. A cluster with many ports reports a summary of all and its worst readings (Report). A failure that only the summary counts fails the run too.
 package drill

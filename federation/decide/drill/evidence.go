@@ -173,6 +173,9 @@ func (c change) proofs(r federation.DrillRun, readings []federation.DrillReading
 		}
 	}
 	for _, old := range r.Proofs {
+		if old.Passed && old.Region == region && seen.mayHaveFailed(old.Service) {
+			continue
+		}
 		if !slices.ContainsFunc(out, func(p federation.DrillProof) bool { return p.Region == old.Region && p.Service == old.Service }) {
 			out = append(out, old)
 		}
@@ -203,6 +206,9 @@ func (c change) findings(r federation.DrillRun, readings []federation.DrillReadi
 	slices.SortStableFunc(found, strongestFirst)
 	var out []federation.Finding
 	for _, f := range append(found, r.Findings...) {
+		if f.Failure == "" && seen.mayHaveFailed(f.Service) {
+			continue
+		}
 		if !slices.ContainsFunc(out, func(kept federation.Finding) bool { return replaces(kept, f) }) {
 			out = append(out, f)
 		}

@@ -28,6 +28,10 @@ const (
 // its end, proves nothing and is a miss; so is one whose connections still went in the end to what
 // should have been dead.
 func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []federation.DrillReading) (phase federation.DrillPhase, reason, message string) {
+	return judge(s, dead, readings, nil)
+}
+
+func judge(s federation.DrillSpec, dead []federation.ClusterName, readings []federation.DrillReading, more summaries) (phase federation.DrillPhase, reason, message string) {
 	if len(readings) == 0 {
 		return federation.DrillFailed, ReasonNotMeasured, "no gateway has reported measurements"
 	}
@@ -43,7 +47,7 @@ func Judge(s federation.DrillSpec, dead []federation.ClusterName, readings []fed
 	if reason != "" {
 		return federation.DrillFailed, reason, message
 	}
-	sum := Sum(readings)
+	sum := more.sum(readings)
 	text := fmt.Sprintf("%d of %d %s failed", sum.Failed, sum.Connections, Unit(s))
 	if sum.Recovery > 0 { // a soft fault needs none
 		text = fmt.Sprintf("recovered within %s; %s", sum.Recovery.Round(time.Millisecond), text)

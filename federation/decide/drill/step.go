@@ -82,6 +82,8 @@ type watch struct {
 	present  map[federation.ClusterName]bool // when it began
 	known    destination.Evidence            // when it began
 	served   map[federation.ServicePort]bool // had a home beside what drills break
+	// summaries are those of the clusters whose readings are only their worst.
+	summaries summaries
 	// mark are the readings of a window ago at least, when it was marked.
 	mark   map[reader]federation.DrillReading
 	marked time.Duration

@@ -128,7 +128,7 @@ func Orders(self federation.ClusterName, r federation.DrillRun, all members) (fe
 		}
 	}
 	slices.SortStableFunc(o.Cuts, func(a, b federation.Cut) int { return cmp.Compare(a.Cluster, b.Cluster) })
-	o.Measure = !t.Hits(own) || local
+	o.Measure, o.AllPorts = !t.Hits(own) || local, hasTotal(r) // a coordinator of release 0.10 keeps no total, and reads no summary
 	switch {
 	case t.ControlPlane != "":
 		o.Fault, o.Measure = federation.Fault{}, true // traffic is measured, and left alone

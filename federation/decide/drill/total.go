@@ -16,7 +16,7 @@ func Total(r federation.DrillRun) federation.DrillTotal {
 	t := r.Total
 	if !hasTotal(r) {
 		r.Total = federation.DrillTotal{Partial: len(r.Readings) >= federation.MaxDrillReadings} // the worst may have been left out
-		t = total(r, nil, r.Readings)
+		t = total(r, nil, r.Readings, nil)
 	}
 	t.Phase, t.Reason = r.Phase, r.Reason
 	if void(r) {
@@ -33,8 +33,8 @@ func hasTotal(r federation.DrillRun) bool {
 }
 
 // total sums up all readings of a run. dead is as in Judge.
-func total(r federation.DrillRun, dead []federation.ClusterName, readings []federation.DrillReading) federation.DrillTotal {
-	t := federation.DrillTotal{DrillResult: Sum(readings), Partial: r.Total.Partial}
+func total(r federation.DrillRun, dead []federation.ClusterName, readings []federation.DrillReading, more summaries) federation.DrillTotal {
+	t := federation.DrillTotal{DrillResult: more.sum(readings), Partial: r.Total.Partial}
 	t.Run, t.Began, t.Phase, t.Reason = r.Run, r.Began, r.Phase, r.Reason
 	t.Latency = slowest(readings, func(one federation.DrillReading) time.Duration { return one.Latency })
 	t.Failback = slowest(readings, func(one federation.DrillReading) time.Duration { return one.Failback })
@@ -48,6 +48,15 @@ func total(r federation.DrillRun, dead []federation.ClusterName, readings []fede
 		}
 		if r.Phase == federation.DrillFailed {
 			t.Missed = append(t.Missed, missedObjectives(r.DrillSpec, dead, one)...)
+		}
+	}
+	for name, s := range more {
+		t.Latency, t.Failback = slower(t.Latency, s.Latency), slower(t.Failback, s.Failback)
+		if s.NotRecovered {
+			clients = append(clients, name)
+		}
+		if r.Phase == federation.DrillFailed {
+			t.Missed = append(t.Missed, s.Missed...)
 		}
 	}
 	t.Missed = slices.Compact(slices.Sorted(slices.Values(t.Missed)))

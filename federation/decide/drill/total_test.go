@@ -35,7 +35,7 @@ func randomOutcome(random *rand.Rand, flaws bool) func(*federation.DrillReading)
 func TestPropertyNoTotalIsBetterThanItsWorstPart(t *testing.T) {
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		ports, flaws := uint16(1+random.IntN(federation.MaxDrillPorts)), random.IntN(3) > 0
+		ports, flaws := uint16(1+random.IntN(100)), random.IntN(3) > 0
 		r := newRig(t)
 		r.callers(ports, []federation.ClusterName{"d", "e", "f", "g", "h", "i"}[:random.IntN(7)]...)
 		objectives := federation.DrillObjectives{
@@ -57,6 +57,7 @@ func TestPropertyNoTotalIsBetterThanItsWorstPart(t *testing.T) {
 				outcomes[at](&p.Drills[i])
 				parts[at] = p.Drills[i]
 			}
+			r.summarize(p)
 		})
 
 		var stored federation.DrillRun

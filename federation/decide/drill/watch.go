@@ -25,11 +25,18 @@ func (c change) measure(w watch) watch {
 	if next == nil {
 		next = map[reader]federation.DrillReading{}
 	}
-	w.scopes = maps.Collect(maps.All(w.scopes))
+	w.scopes, w.summaries = maps.Collect(maps.All(w.scopes)), maps.Collect(maps.All(w.summaries))
 	for name, p := range c.in.Presence {
 		for _, s := range p.DrillScopes {
-			if _, stated := w.scopes[name]; !stated && s.Drill == c.run.Name && s.Run == c.run.Run { // gateways choose their ports once
+			if s.Drill != c.run.Name || s.Run != c.run.Run {
+				continue
+			}
+			if _, stated := w.scopes[name]; !stated { // gateways choose their ports once
 				w.scopes[name] = s.Ports
+			}
+			if s.Summary != nil { // a reading that is no longer among the worst would grow stale
+				w.summaries[name] = *s.Summary
+				maps.DeleteFunc(next, func(at reader, _ federation.DrillReading) bool { return at.cluster == name })
 			}
 		}
 		for _, r := range p.Drills {
@@ -45,6 +52,15 @@ func (c change) measure(w watch) watch {
 	}
 	for at := range next {
 		w.served[at.service] = w.served[at.service] || c.served(at.service)
+	}
+	for name := range w.summaries {
+		if _, known := c.watch.summaries[name]; known {
+			continue
+		}
+		o, _ := Orders(name, c.run, c.in.Members)
+		for port := range c.exportedPorts(o.Cuts) { // it may be reported only once it fails
+			w.served[port] = w.served[port] || c.served(port)
+		}
 	}
 	return w
 }
@@ -120,8 +136,13 @@ func measured(all map[reader]federation.DrillReading) bool {
 }
 
 // restored says whether traffic is where it was before, everywhere.
-func restored(all map[reader]federation.DrillReading) bool {
-	for _, r := range all {
+func (w watch) restored() bool {
+	for _, s := range w.summaries {
+		if s.Failback == 0 {
+			return false
+		}
+	}
+	for _, r := range w.readings {
 		if !r.Lifted || r.Failback == 0 {
 			return false
 		}

@@ -19,3 +19,18 @@ func TestADrillsScopeIsStoredAndThenCleared(t *testing.T) {
 		}
 	}
 }
+
+func TestASummaryOfADrillIsBounded(t *testing.T) {
+	sent := federation.DrillSummary{Measured: 1 << 30, Failing: 1, Recovery: 2 * maxDrillTime, Missed: []federation.DrillObjective{"other", federation.ObjectiveLatency}}
+	value, err := EncodePresence(federation.Presence{DrillScopes: []federation.DrillScope{{Drill: "d", Summary: &sent}}}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := DecodePresence(Ref{}, value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := p.DrillScopes[0].Summary; got.Measured != federation.MaxDrillPorts || got.Failing != 1 || got.Recovery != maxDrillTime || len(got.Missed) != 1 {
+		t.Errorf("the summary is %+v", got)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -126,7 +127,12 @@ func DecodePresence(at Ref, value []byte) (federation.Presence, error) {
 	p.Authors, p.Locations, p.Rates = short(v.Authors), short(v.Locations), v.Rates.read()
 	p.IgnoredRemovals = append(p.IgnoredRemovals, v.IgnoredRemovals[:min(len(v.IgnoredRemovals), federation.MaxRefusals)]...)
 	p.Unaccepted = boundedUnaccepted(v.Unaccepted)
-	p.DrillScopes = append(p.DrillScopes, v.DrillScopes[:min(len(v.DrillScopes), federation.MaxDrillReadings)]...)
+	for _, s := range v.DrillScopes[:min(len(v.DrillScopes), federation.MaxDrillReadings)] {
+		if s.Summary != nil {
+			s.Summary = new(boundedSummary(*s.Summary))
+		}
+		p.DrillScopes = append(p.DrillScopes, s)
+	}
 	if v.Moves != nil {
 		p.Moves = boundedMoves(*v.Moves)
 	}
@@ -179,6 +185,18 @@ func sane(r federation.DrillReading) federation.DrillReading {
 		r.Checks[i].Check, r.Checks[i].Finding = short(r.Checks[i].Check), short(r.Checks[i].Finding)
 	}
 	return r
+}
+
+// boundedSummary bounds the times of a cluster's summary, and the count by which the coordinator waits. It drops unknown objectives.
+func boundedSummary(s federation.DrillSummary) federation.DrillSummary {
+	for _, d := range []*time.Duration{&s.Recovery, &s.Latency, &s.Failback} {
+		*d = min(max(0, *d), maxDrillTime)
+	}
+	s.Measured = min(max(0, s.Measured), federation.MaxDrillPorts)
+	s.Missed = slices.DeleteFunc(s.Missed, func(o federation.DrillObjective) bool {
+		return known(o, federation.ObjectiveRecoveryTime, federation.ObjectiveMaxErrorRate, federation.ObjectiveLatency) == ""
+	})
+	return s
 }
 
 // boundedObstacles is at most federation.MaxFaultReports obstacles, with short texts.
