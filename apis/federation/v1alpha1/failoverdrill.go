@@ -450,8 +450,8 @@ type FailoverDrillStatus struct {
 	// +optional
 	Failed int64 `json:"failed,omitempty"`
 
-	// readings are the measurements for each calling cluster and TCP service port. A gateway measures
-	// at most 16 ports. The list has at most 8 entries during a run and 64 after it, and keeps those
+	// readings are the measurements for each calling cluster and TCP service port. A cluster reports
+	// its worst 32 ports. The list has at most 8 entries during a run and 64 after it, and keeps those
 	// that miss an objective in preference to others. Fields that end in US are in microseconds, and
 	// unset if the event did not occur. detectedUS, decidedUS, activeUS, firstSuccessUS and steadyUS
 	// count from the start of the fault, and are those of the calling cluster's slowest gateway.
