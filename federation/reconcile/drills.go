@@ -32,7 +32,9 @@ type gatewayReading struct {
 
 // readings are what our gateways have measured.
 func (d *drillReports) readings(r *round) []federation.DrillReading {
-	maps.DeleteFunc(d.measured, func(_ gatewayReading, one federation.DrillReading) bool { return !r.running(one.Drill, one.Run) })
+	maps.DeleteFunc(d.measured, func(_ gatewayReading, one federation.DrillReading) bool {
+		return !r.running(one.Drill, one.Run) || uneventful(r.stored.DrillRuns[one.Drill].DrillSpec, one)
+	})
 	for report := range r.Gateways.connected() {
 		for _, one := range report.Drills {
 			if !r.running(one.Drill, one.Run) {
@@ -45,6 +47,12 @@ func (d *drillReports) readings(r *round) []federation.DrillReading {
 		}
 	}
 	return drill.Merge(slices.Collect(maps.Values(d.measured)))
+}
+
+// uneventful says whether a reading is from before the fault, and has no failure. If it outlasted its gateway, that
+// gateway would seem not to have injected the fault.
+func uneventful(s federation.DrillSpec, one federation.DrillReading) bool {
+	return !one.Injected && !one.Lifted && one.Failed == 0 && !drill.StandbyFailed(s, one)
 }
 
 // scopes count, for each run in which this cluster measures, the ports that its gateways should probe by the table in force.

@@ -187,9 +187,9 @@ func TestAClusterSaysHowManyPortsItHasToMeasure(t *testing.T) {
 		imported bool
 		want     string
 	}{
-		{federation.DrillTarget{Cluster: "us-west"}, true, "[{d 1 1}]"},
-		{federation.DrillTarget{Cluster: "us-west"}, false, "[{d 1 0}]"},
-		{federation.DrillTarget{Cluster: "us-west", Except: "shop/checkout"}, true, "[{d 1 0}]"},
+		{federation.DrillTarget{Cluster: "us-west"}, true, "[{d 1 1 <nil>}]"},
+		{federation.DrillTarget{Cluster: "us-west"}, false, "[{d 1 0 <nil>}]"},
+		{federation.DrillTarget{Cluster: "us-west", Except: "shop/checkout"}, true, "[{d 1 0 <nil>}]"},
 		{federation.DrillTarget{Cluster: "us-east"}, true, "[]"},
 	} {
 		r, st := ready(), stored()
@@ -227,5 +227,20 @@ func TestAClusterWithManyPortsReportsItsTotalAndItsWorst(t *testing.T) {
 	}
 	if got := p.DrillScopes[0].Summary; got == nil || got.Measured != 200 || got.Recovery != 9*time.Second || got.Connections != 2000 {
 		t.Errorf("the summary is %+v", got)
+	}
+}
+
+func TestAGatewayThatGoesBeforeTheFaultDoesNotSpoilADrill(t *testing.T) {
+	r, st := ready(), stored()
+	st.DrillRuns = map[string]federation.DrillRun{"d": {Name: "d", Run: "1", Phase: federation.DrillBaseline}}
+	r.store(st)
+	reading := federation.DrillReading{Drill: "d", Run: "1", Service: port, From: "us-west"}
+	r.report(table.GatewayReport{Instance: "gw-2", Drills: []federation.DrillReading{reading}})
+	r.step()
+	reading.Injected, reading.Connections = true, 10
+	r.report(table.GatewayReport{Instance: "gw-1", Drills: []federation.DrillReading{reading}})
+	r.in.Gateways = Gateways{"gw-1": r.in.Gateways["gw-1"]}
+	if got := r.step().Presence.Drills; len(got) != 1 || !got[0].Injected {
+		t.Errorf("the cluster reports %+v", got)
 	}
 }

@@ -62,7 +62,7 @@ func TestNoEarlierPassOutlastsAFailureThatWasOnlyCounted(t *testing.T) {
 	run := r.playMany(func(all []federation.DrillReading) {
 		for i := range all {
 			all[i].Steady *= 10
-			all[i].Failed = min(all[i].Connections, uint32(i/100)) //nolint:gosec // 0 or 1: the last ports are the worst
+			all[i].Failed = min(all[i].Connections, uint32(i/100)) // the last ports are the worst
 			all[i].Checks[0].Failed = min(all[i].Connections, 8)
 		}
 	})
