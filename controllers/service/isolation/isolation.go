@@ -29,6 +29,7 @@ type Finding struct {
 }
 
 // Find compares the ingress policies of a Service's namespace with one of its pods, or else with its selector.
+// Policies that admit everybody on all of the Service's ports isolate nothing.
 // pods is asked only if there are such policies, and for that one pod.
 func Find(ctx context.Context, policies, pods client.Reader, service *corev1.Service, endpoints []discoveryv1.EndpointSlice) (Finding, error) {
 	var list networkingv1.NetworkPolicyList
@@ -51,27 +52,28 @@ func Find(ctx context.Context, policies, pods client.Reader, service *corev1.Ser
 	} else if len(podLabels) == 0 {
 		return found, nil
 	}
+	var rules []networkingv1.NetworkPolicyIngressRule
 	for i := range ingress {
 		p := &ingress[i]
 		if selector, err := metav1.LabelSelectorAsSelector(&p.Spec.PodSelector); err == nil && !selector.Matches(labels.Set(podLabels)) {
 			continue
 		}
-		if slices.ContainsFunc(p.Spec.Ingress, admitsAll) {
-			return Finding{}, nil
-		}
-		found.Policies = append(found.Policies, p.Name)
+		found.Policies, rules = append(found.Policies, p.Name), append(rules, p.Spec.Ingress...)
+	}
+	switch admitEverybody(rules, service, pod) {
+	case yes:
+		return Finding{}, nil
+	case unknown:
+		return Finding{Uncertain: true}, nil
+	case no:
 	}
 	slices.Sort(found.Policies)
 	return found, nil
 }
 
-func admitsAll(rule networkingv1.NetworkPolicyIngressRule) bool {
-	return len(rule.From) == 0 && len(rule.Ports) == 0
-}
-
 // onePod reads the first pod by name that is not terminating, or else the first that is, so that the result does not
 // depend on the order of the endpoints. It is nil if there is none.
-func onePod(ctx context.Context, pods client.Reader, endpoints []discoveryv1.EndpointSlice) (*metav1.PartialObjectMetadata, error) {
+func onePod(ctx context.Context, pods client.Reader, endpoints []discoveryv1.EndpointSlice) (*corev1.Pod, error) {
 	var first client.ObjectKey
 	var firstLeaves bool
 	for i := range endpoints {
@@ -85,7 +87,7 @@ func onePod(ctx context.Context, pods client.Reader, endpoints []discoveryv1.End
 	if first.Name == "" {
 		return nil, nil
 	}
-	list := metav1.PartialObjectMetadataList{APIVersion: "v1", Kind: "PodList"}
+	var list corev1.PodList
 	if err := pods.List(ctx, &list, client.InNamespace(first.Namespace), client.MatchingFields{"metadata.name": first.Name}); err != nil {
 		return nil, fmt.Errorf("reading the pod %s: %w", first, err)
 	}
