@@ -41,6 +41,7 @@ type State struct {
 	diagnoses  diagnoses
 
 	exportFilter exportFilter
+	kept         keptResidencies
 	succession   succession
 	agreement    agreement
 }
@@ -86,7 +87,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	}
 	s.exporter.zones.update(r, inForceDrains(drains), s.exporter.last)
 	offer, own := s.exporter.health(r)
-	s.access.update(r, offer)
+	s.access.update(r, offer, s.kept.last)
 	// A new leader that spoke before its endpoints were looked up would tell everybody that none is ready.
 	loaded := r.informed() && (offer.complete || now-in.LeaderSince > s.cfg.LoadTimeout)
 	links := ownLinks(r, paths)
@@ -204,9 +205,9 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 	return v
 }
 
-// begin returns a round whose store state has only the exports that count, nothing that is revoked, and what is inherited.
+// begin returns a round whose store state has only the exports that count, nothing that is revoked, and what is inherited or kept.
 func (s *State) begin(in Inputs, now time.Duration) *round {
-	in.Store.State = s.exportFilter.apply(in.Spec, s.succession.apply(in.Spec, in.Store.State))
+	in.Store.State = s.kept.apply(in.Spec, s.exportFilter.apply(in.Spec, s.succession.apply(in.Spec, in.Store.State)))
 	return newRound(s.cfg, in, now)
 }
 

@@ -84,6 +84,9 @@ type Controller struct {
 	// storages has the latest storage.Finding of each export, by service.
 	storages sync.Map
 	ports    portLimit
+	// deletions has the deletion of each service that waits for one. liftDelay is how long; 0 is the default.
+	deletions sync.Map
+	liftDelay time.Duration
 	// watched is true once WatchEndpoints tells the engine the endpoints. Until then Reconcile does.
 	watched bool
 }
@@ -133,8 +136,13 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 // +kubebuilder:rbac:groups=events.k8s.io;"",resources=events,verbs=create;patch;update
 
 // Reconcile brings one export, its endpoints and the store together.
-func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (ctrl.Result, error) {
+func (c *Controller) Reconcile(ctx context.Context, req ctrl.Request) (result ctrl.Result, err error) {
 	name := federation.ServiceName{Namespace: req.Namespace, Name: req.Name}
+	defer func() {
+		if err == nil {
+			result = c.afterDeletion(name, result)
+		}
+	}()
 	if !c.watched {
 		if err := c.refreshEndpoints(ctx, req); err != nil {
 			return ctrl.Result{}, err
@@ -213,8 +221,12 @@ func (c *Controller) lead(ctx context.Context, name federation.ServiceName, expo
 func (c *Controller) withdraw(ctx context.Context, name federation.ServiceName, export *mcs.ServiceExport) (ctrl.Result, error) {
 	return finalizer.Release(ctx, c.client, export, c.now(), func() error {
 		// Under a name that another cluster holds nothing is ours.
-		if view := c.engine.View(); !view.Configured || view.NameConflict != "" {
+		view := c.engine.View()
+		if !view.Configured || view.NameConflict != "" {
 			return nil
+		}
+		if err := c.shareRestrictions(ctx, view, name, nil, nil); err != nil {
+			return err
 		}
 		return c.engine.RemoveExport(ctx, name)
 	}, func(error) error { return nil }) // each cluster has the right to its own exports
@@ -222,7 +234,7 @@ func (c *Controller) withdraw(ctx context.Context, name federation.ServiceName, 
 
 // sweep removes what the store holds of an export whose object has gone.
 func (c *Controller) sweep(ctx context.Context, name federation.ServiceName) (ctrl.Result, error) {
-	if err := c.unpublish(ctx, c.engine.View(), name); err != nil {
+	if err := c.unpublish(ctx, c.engine.View(), name, nil); err != nil {
 		return ctrl.Result{RequeueAfter: finalizer.Retry}, nil //nolint:nilerr // the store is away; the next look tries again
 	}
 	return ctrl.Result{}, nil
@@ -253,7 +265,7 @@ func (c *Controller) exportsBeside(ctx context.Context, o client.Object) []ctrl.
 	return c.exportsIn(ctx, o.GetNamespace())
 }
 
-// all lists the exports here, and the services of which the store holds this cluster's export or access rules.
+// all lists the exports here, and the services of which the store holds this cluster's export or restrictions.
 func (c *Controller) all(ctx context.Context) []ctrl.Request {
 	out, view := c.exportsIn(ctx, corev1.NamespaceAll), c.engine.View()
 	for _, name := range view.Access.Told() {

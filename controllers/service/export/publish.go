@@ -81,7 +81,6 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		Residency: stays,
 		Fence:     view.Fences[name],
 	}
-	want.KeptLabels = keptLabels(view, &want)
 	var result ctrl.Result
 	found, unread := c.findStorage(ctx, view, &want, export, service, behind.slices)
 	if unread != nil {
@@ -113,7 +112,7 @@ func (c *Controller) publish(ctx context.Context, name federation.ServiceName, e
 		}
 		want.Ports, want.OtherPorts = have.Ports, have.OtherPorts
 	}
-	if err := c.shareAccess(ctx, view, name, true); err != nil {
+	if err := c.shareRestrictions(ctx, view, name, export, &behind.isolation); err != nil {
 		condition.False(list, ready, failed, unpublished(view, err), generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
@@ -185,24 +184,22 @@ func (c *Controller) retract(ctx context.Context, name federation.ServiceName, e
 	meta.RemoveStatusCondition(list, api.ConditionServiceSupported)
 	meta.RemoveStatusCondition(list, api.ConditionAccessEnforced)
 	c.ports.hold(view, name, c.now())
-	if err := c.unpublish(ctx, view, name); err != nil {
+	if err := c.unpublish(ctx, view, name, export); err != nil {
 		condition.False(list, ready, failed, "not withdrawn yet: "+unpublished(view, err), generation)
 		return ctrl.Result{RequeueAfter: finalizer.Retry}
 	}
 	return ctrl.Result{}
 }
 
-// unpublish removes this cluster's export from the store, if it is there. The service's access rules stay, and follow the policies.
-func (c *Controller) unpublish(ctx context.Context, view *reconcile.View, name federation.ServiceName) error {
+// unpublish removes this cluster's export from the store, if it is there. The service's restrictions stay. export may be nil.
+func (c *Controller) unpublish(ctx context.Context, view *reconcile.View, name federation.ServiceName, export *mcs.ServiceExport) error {
 	if !view.StoreSynced {
 		return nil
 	}
-	if stored(view, name) {
-		if err := c.engine.RemoveExport(ctx, name); err != nil {
-			return err
-		}
+	if err := c.shareRestrictions(ctx, view, name, export, nil); err != nil || !stored(view, name) {
+		return err
 	}
-	return c.shareAccess(ctx, view, name, false)
+	return c.engine.RemoveExport(ctx, name)
 }
 
 // unpublished is for people: it says what stands and what to look at, and is the
@@ -262,7 +259,7 @@ func unread(ports []federation.ExportedPort) []federation.ExportedPort {
 
 func same(have, want federation.Export) bool {
 	return have.Fence == want.Fence && have.EarlyData == want.EarlyData && have.Headless == want.Headless && slices.Equal(have.Ports, want.Ports) && maps.Equal(have.Labels, want.Labels) &&
-		reflect.DeepEqual(have.Residency, want.Residency) && reflect.DeepEqual(have.KeptLabels, want.KeptLabels) && slices.Equal(have.OtherPorts, want.OtherPorts) &&
+		reflect.DeepEqual(have.Residency, want.Residency) && !hasLabelsOnly(&have) && slices.Equal(have.OtherPorts, want.OtherPorts) &&
 		have.Properties.Equal(want.Properties) && slices.EqualFunc(have.Pods, want.Pods, federation.PodSet.Equal) && have.Audience.Equal(want.Audience)
 }
 

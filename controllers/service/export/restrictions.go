@@ -3,7 +3,6 @@ package export
 import (
 	"cmp"
 	"context"
-	"errors"
 	"log/slog"
 	"slices"
 
@@ -72,33 +71,20 @@ func fencePolicies(ctx context.Context, reader client.Reader, name federation.Se
 	return policies, nil
 }
 
-var errNotSynced = errors.New("the operator has not read the policy store yet")
-
-// shareAccess brings what the store has of this cluster's access rules for a service up to date. It goes before a
-// change of the export, so that other exporters never wait for rules that the export announces.
-func (c *Controller) shareAccess(ctx context.Context, view *reconcile.View, name federation.ServiceName, exporting bool) error {
-	next, changed := view.Access.ToShare(name, exporting)
-	switch {
-	case !changed || view.NameConflict != "":
-		return nil
-	case !view.StoreSynced:
-		return errNotSynced
-	}
-	return c.engine.SetSharedAccess(ctx, next)
-}
-
 // forbidden handles an export from a namespace that is bound to other clusters. The export stays in the
 // store, where `explain` in every member can show it as ignored.
 func (c *Controller) forbidden(ctx context.Context, view *reconcile.View, export *mcs.ServiceExport, want federation.Export, pods isolation.Finding, refusal federation.ExportRefusal) ctrl.Result {
 	list := &export.Status.Conditions
 	message := "ignored by the federation: " + refusal.String()
-	var err error
+	// An author decides about its deleted RoutingPolicies even if it may not export.
+	err := c.shareRestrictions(ctx, view, want.Service, export, nil)
 	// The export is kept current, because it counts from the moment the rule goes.
 	var known bool
 	want.Audience, known = audience(view, want.Service, nil, pods)
 	// While the policies are unreadable, the stored audience is the only trace of them.
 	if known && want.PortCount() <= federation.MaxExportedPorts && (view.Access.Unreadable == "" || !stored(view, want.Service)) {
-		_, err = c.engine.SetExport(ctx, want)
+		_, failed := c.engine.SetExport(ctx, want)
+		err = cmp.Or(failed, err)
 	}
 	condition.False(list, ready, api.ReasonExporterNotAllowed, message, export.Generation)
 	meta.RemoveStatusCondition(list, conflict) // an ignored export conflicts with nothing

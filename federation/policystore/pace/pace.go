@@ -67,7 +67,7 @@ func UrgentPolicy(was, is *federation.Policy) bool {
 
 // UrgentExport is UrgentPolicy for an export. A label counts if a residency rule among the policies may select by it.
 func UrgentExport(was, is *federation.Export, policies []*federation.Policy) bool {
-	if is.Residency.Tighter(was.Residency) || was.Fence != is.Fence || is.Audience.IsIsolated() && !was.Audience.IsIsolated() || len(is.KeptLabels) > len(was.KeptLabels) {
+	if is.Residency.Tighter(was.Residency) || was.Fence != is.Fence || is.Audience.IsIsolated() && !was.Audience.IsIsolated() {
 		return true
 	}
 	// An export that has too many labels tells only the first, and is taken to have any that would follow.
