@@ -14,6 +14,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"time"
 
 	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	"github.com/prometheus/client_golang/prometheus"
@@ -72,6 +73,8 @@ type Deps struct {
 	DialStore hostdial.Connector
 	// TenantLabels go on what the controllers create in other namespaces; nil is none.
 	TenantLabels *tenantlabels.Setting
+	// LiftDelay is how long the rules of a deleted policy stay in force for other exporters; 0 is the default.
+	LiftDelay time.Duration
 
 	// These are set by a Runner, whose managers come and go.
 	endpoints *export.Controller
@@ -114,7 +117,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 			DNS: dns.Condition, Members: charters.Members, Dialer: d.DialPeer,
 		}),
 		rotation.NewController(rotation.Deps{Client: healer.Client(), Reader: healer, Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
-		export.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.endpoints),
+		export.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.endpoints).WithLiftDelay(d.LiftDelay),
 		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.TenantLabels),
 		deadgateway.NewController(mgr.GetClient(), d.Engine),
 		binding.NewController(mgr.GetClient(), recorder, d.Namespace, d.TenantLabels),

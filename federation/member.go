@@ -33,6 +33,8 @@ type Member struct {
 	Transit bool `json:",omitempty"`
 	// Trust is a rotation.Statement, as JSON.
 	Trust string
+	// Restored changes whenever the cluster is restored from a backup, and is empty if it never was.
+	Restored string `json:",omitempty"`
 }
 
 // Blind reports whether the cluster's leader cannot read its API server, so that it may list pods that have gone.
@@ -74,8 +76,9 @@ type Export struct {
 	// Labels are the ServiceExport's, for policies that name services by label; at most
 	// MaxExportLabels, the first by name.
 	Labels map[string]string
-	// KeptLabels keep the residency rules that select other exports in force when those go.
-	KeptLabels []KeptLabels `json:",omitempty"`
+	// Kept are the service's residency rules that have outlived their source. Each reader derives them, and gives all
+	// exports of the service the same. They are not written, but a stored export may have copies of labels only.
+	Kept []ResidencyCopy `json:",omitempty"`
 	// Residency is where the service's bytes may go by the word of this export. It binds all
 	// exports of the service, beside those of policies.
 	Residency Residency
@@ -91,17 +94,6 @@ type Export struct {
 
 // MaxExportLabels bounds the labels of one export.
 const MaxExportLabels = 32
-
-// KeptLabels are labels that another cluster's export of the service has, or had when it went.
-type KeptLabels struct {
-	Cluster ClusterName `json:"cluster"`
-	// Order is that export's. It tells the removal of a label from a new export that lacks it.
-	Order  uint64            `json:"order"`
-	Labels map[string]string `json:"labels"`
-}
-
-// MaxKeptLabels bounds the KeptLabels of one export.
-const MaxKeptLabels = 32
 
 // ExportedPort is one port of an exported service.
 type ExportedPort struct {

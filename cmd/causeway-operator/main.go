@@ -43,6 +43,8 @@ A flag overrides the environment variable in parentheses. These variables have n
                          http://host:port of a proxy for connections to other clusters
                          and the policy store, the addresses that bypass it, and a
                          directory with the files username and password
+  CAUSEWAY_LIFT_DELAY    how long a deleted policy's access and residency rules stay in
+                         force for other exporters, from 2s to 1h (default: 45s)
   CAUSEWAY_TENANT_LABELS, CAUSEWAY_TENANT_LABELS_FROM_NAMESPACE
                          labels for the objects that it creates in other namespaces, as
                          key=value, and keys to copy from the namespace; comma-separated

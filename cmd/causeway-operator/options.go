@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/causeway-mesh/causeway/controllers/runtime/tenantlabels"
+	"github.com/causeway-mesh/causeway/controllers/service/export"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/sever"
 	"github.com/causeway-mesh/causeway/gateway/admission"
@@ -40,6 +41,8 @@ type options struct {
 	loopbackOnly bool
 	// tenantLabels go on the objects in tenants' namespaces; also from the environment.
 	tenantLabels *tenantlabels.Setting
+	// liftDelay is controllers.Deps.LiftDelay; also from the environment.
+	liftDelay time.Duration
 	// consoleAddress is empty if the console is off.
 	consoleAddress string
 }
@@ -86,6 +89,9 @@ func (o *options) validate() error {
 		errs = append(errs, err)
 	}
 	if o.tenantLabels, err = tenantlabels.FromEnv(os.Getenv); err != nil {
+		errs = append(errs, err)
+	}
+	if o.liftDelay, err = export.ParseLiftDelay(os.Getenv(export.LiftDelayVariable)); err != nil {
 		errs = append(errs, err)
 	}
 	if o.replica == "" {

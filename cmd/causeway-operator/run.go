@@ -156,7 +156,7 @@ func newOperator(o *options, log *slog.Logger, config *rest.Config) *operator {
 	op.runner = controllers.NewRunner(
 		controllers.RunnerConfig{APIServer: config, Replica: o.replica, LeaseDuration: o.lease, RenewDeadline: o.renew, RetryPeriod: o.retry},
 		controllers.Deps{Engine: op.engine, Namespace: o.namespace, Metrics: op.metrics, ResolvConf: resolvConf(o.kubeconfig), DialPeer: dialFunc(dialPeer),
-			DialStore: lines.administerStore(&op.hosts, o.proxy), TenantLabels: o.tenantLabels}, log)
+			DialStore: lines.administerStore(&op.hosts, o.proxy), TenantLabels: o.tenantLabels, LiftDelay: o.liftDelay}, log)
 	op.api = op.newAPI()
 	unknown := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "causeway_routefeed_unknown_messages_total", Help: "Messages from gateways that the operator skipped because it does not know their type. A gateway of a later version may send them.",

@@ -18,6 +18,10 @@ func explainDeniedText(w io.Writer, s explain.Service) {
 
 func inheritedAccessText(w io.Writer, all []explain.InheritedAccess) {
 	for _, one := range all {
+		if len(one.Kept) > 0 {
+			say(w, "%s enforces the access rules of %s, kept as %s", one.Cluster, strings.Join(one.RulesOf, ", "), strings.Join(one.Kept, ", "))
+			continue
+		}
 		say(w, "%s has no AccessPolicy for the service, and enforces those of %s", one.Cluster, strings.Join(one.RulesOf, ", "))
 	}
 }

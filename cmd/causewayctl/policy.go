@@ -37,7 +37,8 @@ func policyListCommand(f *flags) *cobra.Command {
 		Long: `List the policies, defaults, export rules and drains of all authors (the clusters that
 may change the federation), as this cluster sees them. If the cluster that published an
 entry has left, was removed or is no longer an author, the column KEPT BY names the
-author that inherited the entry.`,
+author that inherited the entry. The entries Access.SERVICE and Residency.SERVICE are
+kept rules, which have outlived their objects.`,
 		Example: "  causewayctl policy list --context eu-west",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -99,7 +100,8 @@ func policyDeleteCommand(f *flags) *cobra.Command {
 (exporters) that another author has published. An author is a cluster that may change the
 federation. Members that reach the policy store stop applying them, including any
 residency rule. The command refuses to delete the only policy that names a service's
-current active cluster: adopt that policy, and then delete it with kubectl. Without
+current active cluster: adopt that policy, and then delete it with kubectl. It also ends a
+kept rule of any cluster, such as shop/Access.checkout or shop/Residency.checkout. Without
 --yes, the command only says what would end, and exits with 1.`,
 		Example: "  causewayctl policy delete shop/checkout --context eu-west --yes",
 	}, func(ctx context.Context, a amend.Author, t policyadopt.Target) error {

@@ -146,12 +146,12 @@ func (s *trustScene) awaitAllSaved(t *testing.T, texts ...string) {
 	}
 }
 
-// keepLabels leaves the member's export of shop/personal with the labels of the founder's, which is gone.
+// keepLabels leaves the member's export of shop/personal with a residency rule by the labels of the founder's, which is gone.
 func (s *trustScene) keepLabels(t *testing.T) {
 	s.exportShopPods(t, recordedFounder, "personal", "labels: {data: personal}")
 	s.exportShopPods(t, recordedMember, "personal", "")
 	s.applyRecorded(t, recordedFounder, recordedResidency)
-	s.awaitAllSaved(t, `"keptLabels":[{`)
+	s.awaitAllSaved(t, `"labelled":"us-east"`)
 	s.kubectl(t, recordedFounder, "delete", "serviceexport", "personal", "-n", "shop")
 }
 

@@ -56,7 +56,7 @@ func (m *Mesh) StartOperator(ctx context.Context, c *testbed.Cluster, n int) err
 			"--replica", name, "--namespace", Namespace, "--pod-ip", addr.String(), "--kubeconfig", kubeconfig,
 			"--feed-address", at(addr, feedPort), "--gossip-address", at(addr, gossipPort), "--admin-address", at(addr, adminPort),
 		},
-		Env: []string{"GOMAXPROCS=2", "CAUSEWAY_CONSOLE_ADDRESS=" + at(addr, consolePort)},
+		Env: []string{"GOMAXPROCS=2", "CAUSEWAY_LIFT_DELAY=5s", "CAUSEWAY_CONSOLE_ADDRESS=" + at(addr, consolePort)},
 	}))
 	if err != nil {
 		return err

@@ -39,6 +39,11 @@ func (a *accessScene) standbyInherits(t *testing.T) {
 	a.neighbour.becomes(t, served)
 	a.web.is(t, refused)
 	a.kubectl(t, "us-west", "-n", "bank", "delete", "accesspolicy", "callers")
+	a.awaitKept(t, "bank/Access."+tcpService)
+	a.web.is(t, refused)
+	for _, service := range []string{tcpService, httpService} {
+		a.deleteKept(t, "bank/Access."+service)
+	}
 	a.web.becomes(t, served)
 
 	t.Log("Without any policy, a client's own caller header still reaches no pod.")
@@ -54,6 +59,25 @@ func (a *accessScene) standbyInherits(t *testing.T) {
 	a.kubectl(t, "us-east", "-n", "bank", "delete", "serviceexports", "--all", "--timeout=30s")
 	noError(t, pod.Delete(t.Context()))
 	a.outsider.becomes(t, served)
+}
+
+// awaitKept waits until the author lists a kept rule.
+func (a *accessScene) awaitKept(t *testing.T, name string) {
+	t.Helper()
+	eventually(t, 30*time.Second, func() string {
+		if out, _ := a.ctl(t, "us-east", "policy", "list"); !strings.Contains(out, name+" ") {
+			return name + " is not listed:\n" + out
+		}
+		return ""
+	})
+}
+
+func (a *accessScene) deleteKept(t *testing.T, name string) {
+	t.Helper()
+	a.awaitKept(t, name)
+	if out, err := a.ctl(t, "us-east", "policy", "delete", name, "--yes"); err != nil {
+		t.Fatalf("deleting %s: %v\n%s", name, err, out)
+	}
 }
 
 func (a *accessScene) exportAgain(t *testing.T) {
@@ -89,6 +113,7 @@ spec: {targetSelector: {matchLabels: {data: personal}}, residency: {deniedRegion
 	if got, _ := a.web.call(t.Context(), httpService, ""); got == served {
 		t.Error("the denied region serves since the labelled export has gone")
 	}
+	a.deleteKept(t, "bank/Residency."+httpService)
 	a.kubectl(t, "us-east", "-n", "bank", "delete", "routingpolicy", "personal", "--timeout=30s")
 	a.exportAgain(t)
 }

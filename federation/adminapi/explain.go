@@ -58,7 +58,7 @@ func (s *Server) decisions(only func(federation.ServicePort) bool) ([]explain.Se
 	view.Diagnoser().AddCalls(services)
 	for i := range services {
 		name := portOf(services[i].Service, services[i].Port, services[i].Protocol).Service
-		services[i].IgnoredExports, services[i].InheritedAccess = view.Ignored(name), explain.InheritedBy(view.Exports[name])
+		services[i].IgnoredExports, services[i].InheritedAccess = view.Ignored(name), view.Access.InheritedBy(name)
 	}
 	return services, nil
 }

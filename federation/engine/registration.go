@@ -51,7 +51,7 @@ func (c *storeClient) registerSoon(ctx context.Context, gateways *gatewayRegistr
 	if ok && have.Zone == "" && want.Zone != "" && !c.local.hasAll(s.Cluster, c.state.Exports) {
 		want.Zone = "" // pods in other zones may be yet to be found, as after a restart
 	}
-	want.Trust = c.statementOr(have.Trust, r)
+	want.Trust, want.Restored = c.statementOr(have.Trust, r), have.Restored
 	if ok && reflect.DeepEqual(have, want) && c.session.registered {
 		c.register.conflict, c.register.failure = "", ""
 		return

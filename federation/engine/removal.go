@@ -36,6 +36,12 @@ func (au *author) RemoveCluster(ctx context.Context, cluster federation.ClusterN
 	if store, err := au.store.writer(); err == nil && au.Removal(cluster).Obstacle == "" {
 		store.InheritRemovals(ctx, cluster)
 	}
+	var dropped federation.Amendment
+	for _, v := range au.Removal(cluster).Values {
+		if drop.Policies && v.Residency != "" {
+			dropped.Revoke = append(dropped.Revoke, v.Revocation())
+		}
+	}
 	err := au.removeCluster(ctx, cluster, reason, drop, true)
 	for left := attempts; left > 0 && errors.Is(err, policystore.ErrStale); left-- {
 		select {
@@ -43,6 +49,14 @@ func (au *author) RemoveCluster(ctx context.Context, cluster federation.ClusterN
 			left = 0
 		case <-time.After(pause):
 			err = au.removeCluster(ctx, cluster, reason, drop, left > 1)
+		}
+	}
+	// The exporters' copies of the dropped residency rules end on a revocation. Without one, they stay as kept rules.
+	for left := attempts; err == nil && len(dropped.Revoke) > 0 && left > 0 && errors.Is(au.Amend(ctx, dropped), policystore.ErrStale); left-- {
+		select {
+		case <-ctx.Done():
+			left = 0
+		case <-time.After(pause):
 		}
 	}
 	if err == nil {

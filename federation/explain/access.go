@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/decide/plan"
 )
 
@@ -9,16 +8,8 @@ import (
 type InheritedAccess struct {
 	Cluster string   `json:"cluster"`
 	RulesOf []string `json:"rulesOf"`
-}
-
-// InheritedBy lists the exporters that enforce the policies of others.
-func InheritedBy(exports []federation.Export) (out []InheritedAccess) {
-	for i := range exports {
-		if a := exports[i].Audience; a != nil && len(a.RulesOf) > 0 {
-			out = append(out, InheritedAccess{string(exports[i].Cluster), texts(a.RulesOf)})
-		}
-	}
-	return out
+	// Kept names those of them that have outlived their objects.
+	Kept []string `json:"kept,omitempty"`
 }
 
 // PlanDenial is a cluster that access rules keep from some or all exporters of a port.

@@ -37,7 +37,9 @@ type Charter struct {
 const AgreementRemedy = "delete authority.authors and authority.locations from the values of the cluster that differs; in the founder, leave only its own name in authority.authors"
 
 // Owns reports whether a value is that of an object in the answering cluster.
-func (a Authority) Owns(v AuthoredValue) bool { return v.Origin == a.Cluster && v.Heir == "" }
+func (a Authority) Owns(v AuthoredValue) bool {
+	return v.Origin == a.Cluster && v.Heir == "" && !v.KeptRule
+}
 
 // AuthorityMember is one member in an Authority.
 type AuthorityMember struct {
@@ -111,6 +113,8 @@ type AuthoredValue struct {
 	Rivals []string `json:"rivals,omitempty"`
 	// KeptFence says that this is a fence which has outlived its RoutingPolicy.
 	KeptFence bool `json:"keptFence,omitempty"`
+	// KeptRule says that this is an access or residency rule of one service which has outlived its object.
+	KeptRule bool `json:"keptRule,omitempty"`
 	// Spec is that of an equal RoutingPolicy. Only the policies that the request names have one.
 	Spec json.RawMessage `json:"spec,omitempty"`
 	// LosesTo is an older policy with other rules that decides one of its services.

@@ -326,25 +326,9 @@ func (s *Store) RenewRetiring(ctx context.Context) ([]string, error) {
 	return out, nil
 }
 
-// PutSharedAccess replaces what this cluster tells about access to a service. An empty value is deleted.
+// PutSharedAccess replaces what this cluster tells about the restrictions of a service. An empty value is deleted.
 func (s *Store) PutSharedAccess(ctx context.Context, shared access.Shared) error {
-	w := s.writer
-	key := w.keys.SharedAccess(w.cluster, shared.Service)
-	if shared.Empty() {
-		return w.remove(ctx, "delete_access", key)
-	}
-	return w.request(ctx, "put_access", func(ctx context.Context, c *clientv3.Client) error {
-		b, err := w.read(ctx, c, key)
-		if err != nil {
-			return err
-		}
-		value, err := schema.EncodeSharedAccess(shared, b.value)
-		if err != nil || b.holds(value) {
-			return err
-		}
-		_, err = w.write(ctx, c, key, b, value, 0)
-		return err
-	})
+	return s.writer.putSharedAccess(ctx, shared)
 }
 
 // cannotSignAgain tries it, unless the value is a coordinator's.

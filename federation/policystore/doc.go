@@ -23,8 +23,8 @@
 //     (the local copy), the rewindDetector and the refiller (recovery after a restore).
 //   - writer, on its caller's goroutine, writes this cluster's keys (exportQueue.mu).
 //   - elector, on its caller's goroutine, campaigns and hands out a Leadership.
-//   - presenceKeeper (presenceKeeper.mu), repairer, renewer, removalKeeper and persister each
-//     have a goroutine that Run starts.
+//   - presenceKeeper (presenceKeeper.mu), repairer, renewer, removalKeeper, accessSweeper and
+//     persister each have a goroutine that Run starts.
 //
 // Lock order: every mutex, that of signature.Verifier included, is a leaf. No other is taken,
 // no request is made and no callback of Deps runs while one is held. Only exportQueue.turn, a

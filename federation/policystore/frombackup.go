@@ -6,6 +6,7 @@ package policystore
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"slices"
 
@@ -87,6 +88,26 @@ func (p *persister) signPauses(ctx context.Context, v *schema.Snapshot) error {
 			p.log.Warn("pausing an active cluster of the restored backup failed, retrying", "policy", policy.ID, "error", err)
 			p.conn.pause(ctx)
 		}
+	}
+	return ctx.Err()
+}
+
+// signRestore gives the founder's registration in a snapshot from a backup a new federation.Member.Restored. It tells
+// the members that the founder's values may be older than their copies. It tries until that is signed, or ctx ends.
+func (p *persister) signRestore(ctx context.Context, v *schema.Snapshot) error {
+	key := schema.NewKeys(v.Federation).Member(v.BackupOf)
+	at := slices.IndexFunc(v.Items, func(i schema.SnapshotItem) bool { return i.Key == key })
+	for v.BackupOf != "" && at >= 0 && ctx.Err() == nil {
+		value, err := schema.MarkRestored(v.Items[at].Value, rand.Text())
+		if err == nil {
+			value, err = p.signer.Sign(key, value)
+		}
+		if err == nil {
+			v.Items[at].Value = value
+			break
+		}
+		p.log.Warn("marking this cluster as restored from a backup failed, retrying", "error", err)
+		p.conn.pause(ctx)
 	}
 	return ctx.Err()
 }

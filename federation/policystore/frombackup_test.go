@@ -76,6 +76,9 @@ func TestAFounderFromABackupWritesEveryFenceBackPaused(t *testing.T) {
 	await(t, "the refill", func() bool { return a.Status().Synced })
 
 	st, got := s.client(t, "reader").State(), map[string]federation.Active{}
+	if st.Members["a"].Restored == "" {
+		t.Error("the registration does not say that the founder has been restored")
+	}
 	for _, p := range slices.Concat(st.Inherited, st.Policies) {
 		got[p.ID.String()] = p.Active
 		if p.MaxRecordAge != 0 || p.Undo != 0 {

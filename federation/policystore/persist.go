@@ -56,6 +56,7 @@ type persister struct {
 	signer     *signature.Signer
 
 	rulesChanged signal
+	urgent       *urgentSaves
 	snapshots    chan<- chan schema.Snapshot // see watcher.snapshots
 }
 
@@ -75,7 +76,7 @@ func (p *persister) load(ctx context.Context, restore func(v schema.Snapshot, kn
 		p.log.Warn("the saved history of the policy store cannot be read; waiting for the store itself", "error", err)
 		return true
 	}
-	if p.signPauses(ctx, &v) != nil {
+	if p.signPauses(ctx, &v) != nil || p.signRestore(ctx, &v) != nil {
 		return false
 	}
 	p.log.Info("using the saved copy of the policy store until the store answers", "revision", v.Revision, "values", len(v.Items), "proven", proven)
@@ -137,14 +138,25 @@ func (p *persister) run(ctx context.Context) {
 				kept = edition{} // the next turn saves it all
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		case <-changed:
-			changed, paused = nil, time.After(keepPause)
-		case <-paused:
-			changed, paused = p.rulesChanged, nil
+		for waiting := true; waiting; {
+			waiting = false
+			select {
+			case <-ctx.Done():
+				return
+			case request := <-p.urgent.requests:
+				_, proof := p.health.status()
+				if edition, err := p.keepNow(ctx, proof); err == nil { // else the next turn tries again, and logs
+					kept, proven = edition, proof
+					edits.saved(request.state, kept.content)
+				}
+				close(request.done)
+				waiting = true // the view lacks what has been saved until the watcher publishes it
+			case <-tick.C:
+			case <-changed:
+				changed, paused = nil, time.After(keepPause)
+			case <-paused:
+				changed, paused = p.rulesChanged, nil
+			}
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/signature"
 )
@@ -39,7 +38,7 @@ type replica struct {
 	last     State            // what state has returned
 
 	exportRules *shelf[federation.ExportRules]
-	shared      *shelf[access.Shared]
+	shared      *sharedAccess
 
 	inherited      *shelf[*federation.Policy]
 	inheritedRules *shelf[federation.ExportRules]
@@ -71,7 +70,7 @@ func newReplica(k schema.Keys, v *signature.Verifier) *replica {
 		charters: map[string]charterRecord{}, inherited: newShelf[*federation.Policy](), inheritedRules: newShelf[federation.ExportRules](),
 		members: newShelf[federation.Member](), exports: newShelf[federation.Export](),
 		policies: newShelf[*federation.Policy](), rollouts: newShelf[federation.Rollout](),
-		drains: newShelf[federation.Drain](), exportRules: newShelf[federation.ExportRules](), shared: newShelf[access.Shared](),
+		drains: newShelf[federation.Drain](), exportRules: newShelf[federation.ExportRules](), shared: newSharedAccess(k),
 		presence: newShelf[federation.Presence](), drills: newShelf[federation.Drill](), runs: newShelf[federation.DrillRun](), raw: map[string]item{}, shares: map[string]share{},
 	}
 }
@@ -140,6 +139,12 @@ func (r *replica) put(o opened) error {
 			return err
 		}
 		r.shared.put(o.key, s)
+	case schema.AccessPolicies:
+		policies, err := schema.DecodeAccessPolicies(o.content)
+		if err != nil {
+			return err
+		}
+		r.shared.putPolicies(o.key, policies)
 	case schema.Policies:
 		p, err := schema.DecodePolicy(o.at, o.content, o.revision)
 		if err != nil {
@@ -271,7 +276,7 @@ func (r *replica) undate() {
 func (r *replica) state(revision uint64) State {
 	r.last = State{
 		Members: indexed(r.last.Members, r.members, func(m federation.Member) federation.ClusterName { return m.Name }),
-		Exports: r.offers(), SharedAccess: r.sharedAccess(),
+		Exports: r.offers(), SharedAccess: r.shared.byService(r.last.SharedAccess), SpareAccessKeys: r.shared.spareKeys(),
 		Policies: r.inOrder(), ExportRules: r.rulesByAuthor(),
 		Drains:   r.drained(),
 		Rollouts: indexed(r.last.Rollouts, r.rollouts, func(o federation.Rollout) federation.PolicyID { return o.Policy }),
@@ -322,12 +327,6 @@ func (r *replica) drained() []federation.Drain {
 	return slices.SortedFunc(maps.Values(r.drains.values), func(a, b federation.Drain) int {
 		return cmp.Or(cmp.Compare(a.ID.Origin, b.ID.Origin), cmp.Compare(a.ID.Name, b.ID.Name))
 	})
-}
-
-// sharedAccess is State.SharedAccess.
-func (r *replica) sharedAccess() map[federation.ServiceName][]access.Shared {
-	return grouped(r.last.SharedAccess, r.shared, func(s access.Shared) federation.ServiceName { return s.Service },
-		func(a, b access.Shared) int { return cmp.Compare(a.Cluster, b.Cluster) })
 }
 
 func (r *replica) putExportRules(o opened) error {

@@ -31,7 +31,7 @@ func naive(r *replica, revision uint64) State {
 
 		SharedAccess: make(map[federation.ServiceName][]access.Shared),
 	}
-	for _, shared := range slices.SortedFunc(maps.Values(r.shared.values), func(a, b access.Shared) int { return cmp.Compare(a.Cluster, b.Cluster) }) {
+	for _, shared := range slices.SortedFunc(maps.Values(r.shared.resolved.values), func(a, b access.Shared) int { return cmp.Compare(a.Cluster, b.Cluster) }) {
 		s.SharedAccess[shared.Service] = append(s.SharedAccess[shared.Service], shared)
 	}
 	for _, d := range r.runs.values {

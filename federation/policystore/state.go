@@ -17,8 +17,10 @@ type State struct {
 	Exports  map[federation.ServiceName][]federation.Export // by Order
 	Policies []*federation.Policy                           // by Order; each is as immutable as the State
 	Drains   []federation.Drain                             // by ID
-	// SharedAccess is what clusters tell about access to each service, by cluster.
+	// SharedAccess is what clusters tell about the restrictions of each service, by cluster.
 	SharedAccess map[federation.ServiceName][]access.Shared
+	// SpareAccessKeys hold access policies that nothing in SharedAccess refers to. Their cluster deletes them.
+	SpareAccessKeys []string
 	// ExportRules are those of every cluster that has written any, by author. Exports has the exports
 	// that they forbid, too: only the reader knows who may author.
 	ExportRules []federation.ExportRules

@@ -29,6 +29,7 @@ type Store struct {
 	repairer  *repairer
 	renewer   *renewer
 	removals  *removalKeeper
+	sweeper   *accessSweeper
 	persister *persister // nil without Deps.Memory
 }
 
@@ -76,7 +77,7 @@ func assemble(cfg Config, deps Deps, known knownStore) *Store {
 	}
 	s.conn = &connection{etcd: cfg.etcd(), health: s.health}
 	s.conn.etcd.Dial = deps.Dial
-	s.view = &view{onChange: deps.OnChange, metrics: s.metrics, wakePresence: wakePresence, rulesChanged: rulesChanged, advanced: newSignal(), removalsChanged: newSignal()}
+	s.view = &view{onChange: deps.OnChange, metrics: s.metrics, wakePresence: wakePresence, rulesChanged: rulesChanged, advanced: newSignal(), removalsChanged: newSignal(), spareAccess: newSignal()}
 	name := &registration{federation: cfg.Federation, cluster: cluster, view: s.view}
 
 	mirror := &mirror{
@@ -86,7 +87,7 @@ func assemble(cfg Config, deps Deps, known knownStore) *Store {
 	mirror.mayRemove, mirror.replica.removed = deps.MayRemove, removed
 	mirror.charter, mirror.mayAmend, mirror.onCharter = cfg.Charter, deps.MayAmend, deps.Charter
 	s.watcher = &watcher{
-		keys: keys, proofInterval: cfg.ProofInterval, log: log, metrics: s.metrics,
+		keys: keys, cluster: cluster, proofInterval: cfg.ProofInterval, log: log, metrics: s.metrics,
 		conn: s.conn, health: s.health, view: s.view, history: s.history, mirror: mirror,
 		detector: &rewindDetector{keys: keys, etcd: s.conn.etcd, history: s.history},
 		refiller: &refiller{
@@ -106,6 +107,7 @@ func assemble(cfg Config, deps Deps, known knownStore) *Store {
 	}
 	s.repairer = &repairer{log: log, conn: s.conn, registration: name, writer: s.writer, damage: damage}
 	s.removals = &removalKeeper{log: log, conn: s.conn, view: s.view, registration: name, writer: s.writer}
+	s.sweeper = &accessSweeper{writer: s.writer}
 	s.renewer = &renewer{
 		keys: keys, cluster: cluster, disabled: cfg.Unsealed, trustChanged: deps.TrustChanged, log: log,
 		conn: s.conn, registration: name, signer: signer, writer: s.writer,
@@ -115,6 +117,7 @@ func assemble(cfg Config, deps Deps, known knownStore) *Store {
 		s.persister = &persister{
 			memory: deps.Memory, federation: cfg.Federation, log: log, signer: s.writer.signer,
 			conn: s.conn, health: s.health, view: s.view, history: s.history, rulesChanged: rulesChanged, snapshots: snapshots,
+			urgent: newUrgentSaves(),
 		}
 	}
 	return s
@@ -132,12 +135,14 @@ func (s *Store) Run(ctx context.Context) error {
 	var parts sync.WaitGroup
 	defer parts.Wait()
 	if s.persister != nil && s.persister.load(ctx, s.watcher.restore) {
+		s.watcher.saves = s.persister.urgent
 		parts.Go(func() { s.persister.run(ctx) })
 	}
 	parts.Go(func() { s.presence.run(ctx, client) })
 	parts.Go(func() { s.repairer.run(ctx) })
 	parts.Go(func() { s.renewer.run(ctx) })
 	parts.Go(func() { s.removals.run(ctx) })
+	parts.Go(func() { s.sweeper.run(ctx) })
 	s.watcher.run(ctx, client)
 	return nil
 }

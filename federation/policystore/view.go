@@ -16,10 +16,12 @@ type view struct {
 	onChange     func(State) // may be nil
 	metrics      *metrics
 	wakePresence signal
-	rulesChanged signal // policies, rollouts, drains or export rules have changed
+	rulesChanged signal // policies, rollouts, drains or restrictions have changed
 	advanced     signal // a State was published; for awaitRevision
 	// removalsChanged wakes the removalKeeper.
 	removalsChanged signal
+	// spareAccess wakes the accessSweeper.
+	spareAccess signal
 
 	current atomic.Pointer[published]
 }
@@ -56,6 +58,12 @@ func (v *view) publish(st State, presenceEvents bool) {
 	}
 	if len(was.Removed) != len(st.Removed) || st.Charter.Follows(was.Charter) || !slices.Equal(was.Inherited, st.Inherited) {
 		v.rulesChanged.notify()
+	}
+	if !federation.SameMap(was.SharedAccess, st.SharedAccess) {
+		v.rulesChanged.notify()
+	}
+	if len(st.SpareAccessKeys) > 0 {
+		v.spareAccess.notify()
 	}
 	v.advanced.notify()
 	v.metrics.revision.Set(float64(st.Revision))

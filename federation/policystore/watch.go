@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/etcdclient"
 	"github.com/causeway-mesh/causeway/federation/policystore/internal/schema"
 	"github.com/causeway-mesh/causeway/internal/backoff"
@@ -21,6 +22,7 @@ import (
 // changes, and starts over after a failure. It runs on Run's goroutine.
 type watcher struct {
 	keys          schema.Keys
+	cluster       federation.ClusterName
 	proofInterval time.Duration
 	log           *slog.Logger
 	metrics       *metrics
@@ -32,6 +34,10 @@ type watcher struct {
 	mirror   *mirror
 	detector *rewindDetector
 	refiller *refiller
+	// saves is nil unless a persister runs.
+	saves *urgentSaves
+	// following is set while the watch stands. During a full read the history may still be that of another store.
+	following bool
 
 	wakePresence signal
 	// snapshots are the persister's and the writer's requests; each is answered on the channel that it brings,
@@ -73,7 +79,19 @@ func (w *watcher) run(ctx context.Context, client *clientv3.Client) {
 	}
 }
 
-func (w *watcher) publish() { w.view.publish(w.mirror.nextState()) }
+// publish makes the mirror's content the State. A new restriction is saved first, so that a process that starts
+// without the store knows every restriction that this one has applied.
+func (w *watcher) publish() {
+	was := w.view.load()
+	st, presenceEvents := w.mirror.nextState()
+	urgent := w.saves != nil && restricts(&was.state, &st, w.cluster)
+	if urgent && w.following && w.saves.budget.Allow() {
+		w.meanwhile(func() { w.saves.await(&st) })
+	}
+	if w.view.publish(st, presenceEvents); urgent {
+		w.view.rulesChanged.notify()
+	}
+}
 
 // proven records that the published State was current at a moment.
 func (w *watcher) proven(at time.Time) { w.health.proven(at, w.view.state().Revision) }
@@ -196,6 +214,8 @@ func (w *watcher) follow(ctx context.Context, client *clientv3.Client, pending p
 	if err != nil {
 		return err
 	}
+	w.following = true
+	defer func() { w.following = false }()
 	heads := make(chan proof)     // the prover sends until ctx ends; we receive
 	failed := make(chan error, 2) // both goroutines send once, when they end
 	var running sync.WaitGroup

@@ -6,14 +6,16 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/decide/kept"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
-// AccessPolicy is one version of a policy, with the services that it governs.
+// AccessPolicy is what applies of a policy, with the services that it governs.
 type AccessPolicy struct {
 	access.Policy
 	// Services are names in the policy's namespace; nil is all of them.
 	Services []string
-	// Refused says that the policy's latest spec has not been accepted.
+	// Refused says that a part of the policy's spec has not been accepted.
 	Refused bool
 }
 
@@ -22,12 +24,15 @@ func (p *AccessPolicy) Selects(service string) bool {
 	return p.Services == nil || slices.Contains(p.Services, service)
 }
 
+func (p *AccessPolicy) equal(o *AccessPolicy) bool {
+	return p.Refused == o.Refused && (p.Services == nil) == (o.Services == nil) && slices.Equal(p.Services, o.Services) && p.Equal(o.Policy)
+}
+
 // AccessPolicies are the AccessPolicies of this cluster.
 type AccessPolicies struct {
 	// Epoch is the leader term in which they were read. In any other, no table is published.
 	Epoch uint64
-	// ByNamespace has them sorted by name. Of several versions of one policy, the first that selects
-	// a service governs it.
+	// ByNamespace has them sorted by name.
 	ByNamespace map[string][]AccessPolicy
 	// Unreadable says why the policies cannot be listed. Exports that had rules are then closed.
 	Unreadable string
@@ -36,8 +41,8 @@ type AccessPolicies struct {
 // Access is all that the access rules of this cluster's exports depend on. It is immutable.
 type Access struct {
 	accessRules
-	exports map[federation.ServiceName][]federation.Export
-	shared  map[federation.ServiceName][]access.Shared
+	restrictions
+	policies *AccessPolicies // nil where no controller provides any
 }
 
 // accessRules is the part of Access that holds for all services.
@@ -46,7 +51,6 @@ type accessRules struct {
 	Pending bool
 	// Unreadable is as in AccessPolicies.
 	Unreadable  string
-	policies    *AccessPolicies // nil where no controller provides any
 	defaultDeny bool
 	// self is empty until the store has been read.
 	self federation.ClusterName
@@ -57,7 +61,7 @@ type accessRules struct {
 	members map[federation.ClusterName]federation.Region
 }
 
-func accessOf(r *round) Access {
+func accessOf(r *round, stored restrictions) Access {
 	a := Access{policies: r.Local.Access}
 	if p := a.policies; p != nil {
 		a.Pending, a.Unreadable = p.Epoch == 0 || p.Epoch != r.Epoch, p.Unreadable
@@ -66,7 +70,8 @@ func accessOf(r *round) Access {
 		a.defaultDeny = r.Spec.DenyByDefault
 	}
 	if r.informed() {
-		a.self, a.exports, a.shared, a.saved = r.self, r.stored.Exports, r.stored.SharedAccess, r.stored.Kept
+		a.self, a.restrictions, a.saved = r.self, stored, r.stored.Kept
+		a.exports = r.stored.Exports // with their kept residencies
 	}
 	if r.informed() && a.hasPolicies() {
 		attested := r.Spec.attested(r.stored.Members)
@@ -79,24 +84,23 @@ func accessOf(r *round) Access {
 }
 
 func (a *Access) hasPolicies() bool {
-	return len(a.shared) > 0 || a.policies != nil && len(a.policies.ByNamespace) > 0
+	return len(a.shared) > 0 || len(a.byNamespace()) > 0
 }
 
-// same compares all but what the store has of single services.
+func (a *Access) byNamespace() map[string][]AccessPolicy {
+	if a.policies == nil {
+		return nil
+	}
+	return a.policies.ByNamespace
+}
+
+// same compares all but this cluster's policies, and what the store has of single services.
 func (a *Access) same(o *Access) bool {
-	return a.self == o.self && a.saved == o.saved && a.Pending == o.Pending && a.policies == o.policies && a.defaultDeny == o.defaultDeny && maps.Equal(a.members, o.members)
-}
-
-// sameService says whether the store has the same of a service. It replaces a list that changes.
-func (a *Access) sameService(o *Access, service federation.ServiceName) bool {
-	return sameList(a.exports[service], o.exports[service]) && sameList(a.shared[service], o.shared[service])
+	return a.self == o.self && a.saved == o.saved && a.Pending == o.Pending && a.Unreadable == o.Unreadable && a.defaultDeny == o.defaultDeny &&
+		maps.Equal(a.members, o.members) && slices.Equal(a.revoked, o.revoked)
 }
 
 func sameList[T any](a, b []T) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
-
-func (a *Access) service(name federation.ServiceName) access.Service {
-	return access.Service{Exports: a.exports[name], Shared: a.shared[name]}
-}
 
 // enforced returns this cluster's own policies for a service, but those in mode Audit.
 func (a *Access) enforced(service federation.ServiceName) (out []access.Policy) {
@@ -113,50 +117,92 @@ func (a *Access) closed(published *federation.Audience) bool {
 	return a.defaultDeny || published.IsIsolated() || a.Unreadable != "" && published.IsGuarded()
 }
 
-// Inherited returns the policies of other clusters that this one enforces for a service. They never open a closed export.
-// A cluster that does not export the service inherits nothing, unless it gives the audience that it is about to publish.
+// Inherited returns the policies that this cluster enforces for a service although it does not have them: those of other
+// clusters, and kept ones. They never open a closed export. A cluster that does not export the service inherits nothing,
+// unless it gives the audience that it is about to publish.
 func (a *Access) Inherited(service federation.ServiceName, published *federation.Audience) []access.Inherited {
 	exporter := published != nil || slices.ContainsFunc(a.exports[service], func(e federation.Export) bool { return e.Cluster == a.self })
-	if !exporter || a.closed(published) || len(a.enforced(service)) > 0 {
-		return nil
-	}
 	stored := a.service(service)
 	if a.saved {
 		// A saved copy may have the exports that announce rules, but not the rules. What was served stays open until the store is read.
 		stored.Exports = nil
 	}
+	switch {
+	case !exporter:
+		return nil
+	case len(a.enforced(service)) > 0:
+		return stored.Newer(a.self)
+	case a.closed(published):
+		return nil
+	}
 	return stored.Inherited(a.self)
 }
 
-// ToShare returns what this cluster has to tell other exporters about a service, and whether the store has something else.
-func (a *Access) ToShare(service federation.ServiceName, exporting bool) (next access.Shared, changed bool) {
-	if a.Pending || a.Unreadable != "" || a.self == "" {
+// LocalRestrictions returns what the view has of this cluster's own rules for a service. The caller adds what it knows of the export.
+func (v *View) LocalRestrictions(service federation.ServiceName) kept.Local {
+	a := &v.Access
+	local := kept.Local{Cluster: a.self, Access: a.enforced(service), AccessUnread: a.Pending, AccessKindGone: a.Unreadable != ""}
+	_, local.Forbidden = federation.RefuseExport(v.ExportRules, a.self, service.Namespace)
+	for _, p := range v.Policies {
+		if p.Holds && p.Version.Residency.Asks() && (p.ID.Namespace == service.Namespace || p.Version.Scope == federation.ScopeFederation) {
+			local.Routing = append(local.Routing, p.InForce())
+		}
+	}
+	return local
+}
+
+// Deleted is kept.Service.Deleted.
+func (a *Access) Deleted(service federation.ServiceName, local *kept.Local) string {
+	return a.service(service).Deleted(local)
+}
+
+// ToShare returns what this cluster has to tell the others about a service, and whether the store has something else.
+func (a *Access) ToShare(service federation.ServiceName, local *kept.Local) (next access.Shared, changed bool) {
+	if a.self == "" {
 		return next, false
 	}
 	stored := a.service(service)
-	next = stored.Next(a.self, a.enforced(service), exporting)
-	next.Service = service
+	next = stored.Next(local)
 	return next, !next.Equal(stored.SharedBy(a.self))
 }
 
-// Told lists the services about which the store has this cluster's word.
+// Told lists the services about which the store has this cluster's word, or a kept residency rule of this cluster.
 func (a *Access) Told() (services []federation.ServiceName) {
+	ours := func(c federation.ResidencyCopy) bool { return c.Source.Origin == a.self }
 	for name := range a.shared {
-		if !a.service(name).SharedBy(a.self).Empty() {
+		if exports := a.exports[name]; !a.service(name).SharedBy(a.self).Empty() || len(exports) > 0 && slices.ContainsFunc(exports[0].Kept, ours) {
 			services = append(services, name)
 		}
 	}
 	return services
 }
 
+// KeptAccess names the kept access rules of some clusters for a service, as `causewayctl policy list` does.
+func (a *Access) KeptAccess(service federation.ServiceName, owners []federation.ClusterName) (names []string) {
+	for _, rule := range a.service(service).Rules() {
+		if !rule.Residency && slices.Contains(owners, rule.ID.Origin) {
+			names = append(names, rule.ID.Namespace+"/"+rule.ID.Name)
+		}
+	}
+	return slices.Compact(names)
+}
+
+// InheritedBy lists the exporters of a service that enforce policies which they do not have.
+func (a *Access) InheritedBy(service federation.ServiceName) (out []explain.InheritedAccess) {
+	for _, e := range a.exports[service] {
+		if e.Audience != nil && len(e.Audience.RulesOf) > 0 {
+			out = append(out, explain.InheritedAccess{Cluster: string(e.Cluster), RulesOf: names(e.Audience.RulesOf), Kept: a.KeptAccess(service, e.Audience.RulesOf)})
+		}
+	}
+	return out
+}
+
 // Policies returns the policies that govern a service, by name.
 func (a *Access) Policies(service federation.ServiceName) (out []AccessPolicy) {
-	if a.policies == nil {
-		return nil
-	}
-	for _, p := range a.policies.ByNamespace[service.Namespace] {
-		if p.Selects(service.Name) && (len(out) == 0 || out[len(out)-1].Name != p.Name) {
-			out = append(out, p)
+	all := a.byNamespace()[service.Namespace]
+	for i := range all {
+		if all[i].Selects(service.Name) {
+			out = append(out, all[i])
 		}
 	}
 	return out
@@ -165,24 +211,35 @@ func (a *Access) Policies(service federation.ServiceName) (out []AccessPolicy) {
 // Rules compiles the rules of a service; nil is none. published is the audience of our export in the
 // store. It says whether the pods are isolated, and is the only trace of the rules while the policies are unreadable.
 func (a *Access) Rules(service federation.ServiceName, published *federation.Audience) *access.Rules {
-	var policies []access.Policy
+	return access.Compile(a.toCompile(service, published))
+}
+
+// toCompile returns the arguments of access.Compile for Rules.
+func (a *Access) toCompile(service federation.ServiceName, published *federation.Audience) (policies []access.Policy, closed bool) {
 	for _, p := range a.Policies(service) {
 		policies = append(policies, p.Policy)
 	}
 	if inherited := a.Inherited(service, published); len(inherited) > 0 {
+		if own := a.enforced(service); len(own) > 0 {
+			inherited = append(inherited, access.Inherited{Owners: []federation.ClusterName{a.self}, Policies: own})
+		}
 		combined, _ := access.Combine(inherited) // if it is incomplete, it allows nobody
-		policies = append(policies, combined)
+		policies = append(slices.DeleteFunc(policies, func(p access.Policy) bool { return !p.Audit }), combined)
 	}
+	namesAll := func(rule access.Rule) bool { return slices.Contains(rule.Clusters, access.EveryCluster) }
 	for at := range policies {
 		p := &policies[at]
+		if !slices.ContainsFunc(p.Allow, namesAll) {
+			continue
+		}
 		p.Allow = slices.Clone(p.Allow)
 		for i, rule := range p.Allow {
-			if slices.Contains(rule.Clusters, access.EveryCluster) {
+			if namesAll(rule) {
 				p.Allow[i].Clusters = append(slices.Sorted(maps.Keys(a.members)), access.EveryCluster)
 			}
 		}
 	}
-	return access.Compile(policies, a.closed(published))
+	return policies, a.closed(published)
 }
 
 // Audience returns what our export of a service has to tell importers. ok is false while that is

@@ -11,7 +11,7 @@ import (
 
 // SameMaterial says whether two Views differ in nothing that a controller acts on.
 func SameMaterial(a, b *View) bool {
-	return sameCluster(a, b) && sameLiveness(a, b) && sameRules(a, b) && sameServices(a, b) &&
+	return sameCluster(a, b) && sameLiveness(a, b) && sameRules(a, b) && sameServices(a, b) && sameAccess(&a.Access, &b.Access) &&
 		reflect.DeepEqual(a.DrillRuns, b.DrillRuns) && reflect.DeepEqual(&a.HTTPRouting, &b.HTTPRouting)
 }
 
@@ -45,6 +45,10 @@ func sameRules(a, b *View) bool {
 	return reflect.DeepEqual(&a.RuleState, &b.RuleState) && reflect.DeepEqual(&a.Access.accessRules, &b.Access.accessRules)
 }
 
+func sameAccess(a, b *Access) bool {
+	return len(a.editsSince(b)) == 0 && (federation.SameMap(a.shared, b.shared) || maps.EqualFunc(a.shared, b.shared, sameList))
+}
+
 func sameServices(a, b *View) bool {
 	return reflect.DeepEqual(&a.ServiceState, &b.ServiceState) &&
 		maps.EqualFunc(a.Checks, b.Checks, func(x, y table.CheckResult) bool { return checkState(x) == checkState(y) })
@@ -60,17 +64,17 @@ func defaults(policies []*HeldPolicy) (out []*HeldPolicy) {
 	return out
 }
 
-// ChangedServices lists the services whose exports, shared access rules, health checks or exporters' verdicts differ from an earlier View's,
+// ChangedServices lists the services whose exports, access rules, health checks or exporters' verdicts differ from an earlier View's,
 // and those for which a move is or was advised. all says that something has changed that may concern every service.
 func (v *View) ChangedServices(since *View) (services []federation.ServiceName, all bool) {
 	if !sameCluster(v, since) || !sameRules(v, since) {
 		return nil, true
 	}
-	judgedAnew := v.newVerdicts(since)
+	judgedAnew, edits := v.newVerdicts(since), v.Access.editsSince(&since.Access)
 	for name, exports := range v.Exports {
 		// The policy store replaces a list that changes, and never writes to it.
 		was := since.Exports[name]
-		if len(was) != len(exports) || len(was) > 0 && &was[0] != &exports[0] || exportedByAny(exports, judgedAnew) {
+		if len(was) != len(exports) || len(was) > 0 && &was[0] != &exports[0] || exportedByAny(exports, judgedAnew) || edits.selects(name) {
 			services = append(services, name)
 		}
 	}
@@ -81,12 +85,12 @@ func (v *View) ChangedServices(since *View) (services []federation.ServiceName, 
 	}
 	for _, view := range []*View{since, v} {
 		for name := range view.IgnoredExports {
-			if len(since.IgnoredExports[name]) != len(v.IgnoredExports[name]) {
+			if len(since.IgnoredExports[name]) != len(v.IgnoredExports[name]) || edits.selects(name) {
 				services = append(services, name)
 			}
 		}
 		for name := range view.Access.shared {
-			if !sameList(since.Access.shared[name], v.Access.shared[name]) {
+			if !sameList(since.Access.shared[name], v.Access.shared[name]) || edits.selects(name) {
 				services = append(services, name)
 			}
 		}

@@ -104,7 +104,7 @@ func (s *Spec) Amend(st *policystore.State, a federation.Amendment) (federation.
 		next.Voters = sortedSet(a.Voters)
 	}
 	for _, r := range a.Revoke {
-		if _, done := next.Revokes(r.ID(), r.Order); !done && stores(st, r) {
+		if _, done := next.Revokes(r.ID(), r.Order); !done && (stores(st, r) || s.keeps(st, r)) {
 			r.By = s.Cluster
 			next.Revoked = append(next.Revoked, r)
 		}
@@ -217,7 +217,7 @@ func (s *Spec) Upkeep(st *policystore.State, stored []federation.Admission) fede
 		// An origin that is away may write its value back into a store that was restored.
 		_, present := st.Presence[r.Origin]
 		trusted := s.Bundles[federation.ClusterTrustDomain(s.Federation, r.Origin)] != nil || st.Members[r.Origin].Name != ""
-		return !stores(st, r) && (present || removed(r.Origin) || !trusted)
+		return !stores(st, r) && (present || removed(r.Origin) || !trusted) && !s.keeps(st, r)
 	})
 	return next
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/decide/kept"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
@@ -85,7 +86,7 @@ func (f *exportFilter) divide(exports map[federation.ServiceName][]federation.Ex
 func (f *exportFilter) allowedAccess(all map[federation.ServiceName][]access.Shared) map[federation.ServiceName][]access.Shared {
 	out := maps.Clone(all)
 	for service, shared := range all {
-		out[service] = access.Without(shared, func(c federation.ClusterName) bool {
+		out[service] = kept.Without(shared, func(c federation.ClusterName) bool {
 			_, refused := federation.RefuseExport(f.rules, c, service.Namespace)
 			return refused
 		})

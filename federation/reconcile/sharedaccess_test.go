@@ -6,6 +6,7 @@ import (
 
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/dataplane/access"
+	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
@@ -28,7 +29,8 @@ func TestAnExporterEnforcesSharedRulesUntilItHasItsOwn(t *testing.T) {
 	if services, all := out.View.ChangedServices(before); !all && !slices.Contains(services, checkout) {
 		t.Error("the controllers are not told to look at the service")
 	}
-	if next, changed := out.View.Access.ToShare(checkout, true); !changed || !slices.Equal(access.Owners(next.Kept), clusterNames{"owner"}) {
+	local := out.View.LocalRestrictions(checkout)
+	if next, changed := out.View.Access.ToShare(checkout, &local); !changed || !slices.Equal(access.Owners(next.Kept), clusterNames{"owner"}) {
 		t.Errorf("the exporter keeps %+v", next)
 	}
 	r.allow(access.Rule{Clusters: clusterNames{"us-west"}})
@@ -76,5 +78,42 @@ func TestRulesOfAClusterThatMayNotExportCountForNothing(t *testing.T) {
 	st.ExportRules = []federation.ExportRules{{Author: "us-east", Rules: []federation.ExportRule{{Namespace: checkout.Namespace, Clusters: clusterNames{"us-east", "us-west"}}}}}
 	if r.store(st); !mayCall(t, r.step(), "us-west") {
 		t.Error("it has closed the service")
+	}
+}
+
+func TestAKeptResidencyReachesTheTableUntilItIsRevoked(t *testing.T) {
+	r, st := ready(), stored()
+	rule := federation.ResidencyCopy{
+		Source: federation.PolicyID{Origin: "owner", Namespace: checkout.Namespace, Name: "p"}, Order: 3,
+		Residency: federation.Residency{DeniedRegions: []federation.Region{"us-west"}},
+	}
+	st.SharedAccess = map[federation.ServiceName][]access.Shared{checkout: {{Cluster: "us-west", Residencies: []federation.ResidencyCopy{rule}}}}
+	r.store(st)
+	out := r.step()
+	for _, bound := range [][]table.BoundResidency{out.Table.Served[port].Residencies, out.Table.Routes[port].Residencies} {
+		if len(bound) != 1 || bound[0].Policy.String() != "owner:shop/Residency.checkout" {
+			t.Errorf("the table has %v", bound)
+		}
+	}
+	r.store(st)
+	if !federation.SameMap(r.step().View.Exports, out.View.Exports) {
+		t.Error("the same content gives other exports, so everything is decided again")
+	}
+
+	listed, _ := r.in.Spec.Authority(&st)
+	charter, err := r.in.Spec.Amend(&st, federation.Amendment{Revoke: []federation.Revocation{listed.Values[0].Revocation()}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	st.Charter, r.in.Spec = charter, r.in.Spec.Under(charter)
+	if bound := r.step().Table.Served[port].Residencies; len(bound) > 0 {
+		t.Errorf("after the revocation, the table has %v", bound)
+	}
+	st.Presence = map[federation.ClusterName]federation.Presence{"us-east": {}}
+	for _, want := range []int{1, 0} { // with the copy, and without it
+		if got := r.in.Spec.Upkeep(&st, nil).Revoked; len(got) != want {
+			t.Errorf("the steward keeps %v, want %d", got, want)
+		}
+		st.SharedAccess = nil
 	}
 }

@@ -154,6 +154,7 @@ func (s *Spec) Authority(st *policystore.State) (explain.Authority, []federation
 	}
 	notePromotions(out.Values, policies, st)
 	noteConflicts(out.Values, policies, st)
+	out.Values = append(out.Values, s.keptValues(st)...)
 	for _, r := range s.exportRulesOf(st) {
 		if s.MayAuthor(r.Signer()) {
 			out.Values = append(out.Values, rulesValue(r))

@@ -52,7 +52,7 @@ func (t Target) foreign(now explain.Authority) (found explain.AuthoredValue, ok 
 			found, origins = v, append(origins, v.Origin)
 		}
 	}
-	if len(origins) > 1 {
+	if origins = slices.Compact(slices.Sorted(slices.Values(origins))); len(origins) > 1 {
 		err = fmt.Errorf("%s each have a policy %s: choose one with --origin", strings.Join(origins, " and "), t.Title)
 	}
 	return found, len(origins) == 1, err
@@ -70,7 +70,7 @@ func (t Target) errAbsent() error {
 	return fmt.Errorf("no other author has a policy %.120q in force: see `causewayctl policy list`; delete this cluster's own with kubectl", t.Title)
 }
 
-// Delete takes another author's value out of force. Without yes it says what that would end, and fails.
+// Delete takes another author's value, or a kept rule, out of force. Without yes it says what that would end, and fails.
 func Delete(ctx context.Context, a amend.Author, t Target, yes bool) error {
 	now, err := a.Ready(ctx, "")
 	if err != nil {
@@ -80,9 +80,18 @@ func Delete(ctx context.Context, a amend.Author, t Target, yes bool) error {
 	if !ok {
 		return cmp.Or(err, t.errAbsent())
 	}
-	a.Say("%s of %s: %s", v.Title(), v.Origin, cmp.Or(v.Says, "no rules"))
-	if v.Residency != "" {
-		a.Say("deleting it ends this residency rule in every member: %s", v.Residency)
+	var revoke []federation.Revocation
+	for _, one := range now.Values { // a cluster may have left several kept rules for one service
+		if one.Revocation().ID() != v.Revocation().ID() || one.Kind != v.Kind {
+			continue
+		}
+		revoke = append(revoke, one.Revocation())
+		a.Say("%s of %s: %s", one.Title(), one.Origin, cmp.Or(one.Says, "no rules"))
+		if one.Residency != "" {
+			a.Say("deleting it ends this residency rule in every member: %s", one.Residency)
+		} else if one.KeptRule {
+			a.Say("deleting it lets everybody call the exports that no other access rule restricts")
+		}
 	}
 	if err := refuseDeletion(now, v); err != nil {
 		return err
@@ -90,7 +99,7 @@ func Delete(ctx context.Context, a amend.Author, t Target, yes bool) error {
 	if !yes {
 		return errors.New("nothing was deleted: run the command again with --yes")
 	}
-	if _, err = a.Amend(ctx, federation.Amendment{Revoke: []federation.Revocation{v.Revocation()}}); err == nil {
+	if _, err = a.Amend(ctx, federation.Amendment{Revoke: revoke}); err == nil {
 		a.Say("%s of %s is deleted", v.Title(), v.Origin)
 	}
 	return err
@@ -112,6 +121,9 @@ func Adopt(ctx context.Context, a amend.Author, t Target) error {
 		return nil
 	} else if !ok {
 		return cmp.Or(err, t.errAbsent())
+	}
+	if v.KeptRule {
+		return fmt.Errorf("%s is a kept rule, which has no spec: apply a policy of your own, and then run `causewayctl policy delete %[1]s`", t.Title)
 	}
 	policy, err := ensure(ctx, a, now, v, t.Promotion)
 	if err != nil {

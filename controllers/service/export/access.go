@@ -1,6 +1,7 @@
 package export
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -59,7 +60,7 @@ func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published feder
 		gaps.add(api.ReasonPoliciesUnreadable, "nobody may call the service, because its rules are unknown: "+why)
 	}
 	if len(refused) > 0 {
-		gaps.add(api.ReasonPolicyRefused, "the latest spec of AccessPolicy "+strings.Join(refused, ", ")+" is not accepted: its condition Accepted says what is in force")
+		gaps.add(api.ReasonPolicyRefused, "the latest spec of AccessPolicy "+strings.Join(refused, ", ")+" is accepted only in part: its condition Accepted says what allows nobody")
 	}
 	if rules != nil && !rules.Restricts() {
 		gaps.add(api.ReasonAuditOnly, "everybody may call the service: its policies are in mode Audit, and only report what they would refuse")
@@ -80,7 +81,7 @@ func tellAccess(view *reconcile.View, export *mcs.ServiceExport, published feder
 		condition.False(list, api.ConditionAccessEnforced, gaps.reason(), gaps.message(), generation)
 	case published.Audience != nil && len(published.Audience.RulesOf) > 0:
 		condition.True(list, api.ConditionAccessEnforced, api.ReasonEnforced, "the gateways enforce the AccessPolicies of "+joined(published.Audience.RulesOf)+
-			", because this cluster has none for the service; "+audienceText(view, published.Audience), generation)
+			cmp.Or(keptText(view, &published), ", because this cluster has none for the service")+"; "+audienceText(view, published.Audience), generation)
 	case len(enforced) == 0:
 		condition.True(list, api.ConditionAccessEnforced, api.ReasonDefaultDeny,
 			"nobody may call the service: spec.access.default of the MeshFederation is Deny, and no AccessPolicy in mode Enforce selects it", generation)

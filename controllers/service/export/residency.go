@@ -10,7 +10,6 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
-	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -51,17 +50,6 @@ func residency(annotations map[string]string, view *reconcile.View) (r federatio
 	return r, faults
 }
 
-// keptLabels are those that an export has to keep. During a rollout, both a policy's newest version and the one that holds here count.
-func keptLabels(view *reconcile.View, export *federation.Export) []federation.KeptLabels {
-	var policies []*federation.Policy
-	for _, held := range view.Policies {
-		if held.ID.Namespace == export.Service.Namespace {
-			policies = append(policies, &held.Policy, &federation.Policy{ID: held.ID, PolicyVersion: held.Version})
-		}
-	}
-	return routing.KeepLabels(policies, export, view.Exports[export.Service])
-}
-
 // places reads a list of regions or jurisdictions.
 func places[T ~string](text string) (out []T, ok bool) {
 	for at := range strings.SplitSeq(text, ",") {
@@ -72,4 +60,9 @@ func places[T ~string](text string) (out []T, ok bool) {
 		out = append(out, T(at))
 	}
 	return out, true
+}
+
+// hasLabelsOnly says whether a stored export has copies of labels. They have been shared as copies of rules, and go with its next write.
+func hasLabelsOnly(export *federation.Export) bool {
+	return slices.ContainsFunc(export.Kept, func(c federation.ResidencyCopy) bool { return c.LabelsOnly() })
 }

@@ -112,6 +112,12 @@ func (s stored) expected(t *testing.T, dir string) facts {
 		}
 	}
 	maps.DeleteFunc(f, func(name, _ string) bool { return droppedFields.MatchString(name) })
+	for _, name := range names { // kept labels open as copies of residency rules
+		if export, field, is := strings.Cut(name, ".KeptLabels"); is {
+			f[export+".Kept"+strings.NewReplacer("].Cluster", "].Labelled", "].Order", "].LabelledOrder").Replace(field)] = f[name]
+			delete(f, name)
+		}
+	}
 	for _, name := range names { // an active cluster without a number opens as promotion 1, and says so
 		if rules, is := strings.CutSuffix(name, "Rules.Active.Promotion"); is && f[name] == "0" && f[rules+"Rules.Active.Cluster"] != "" {
 			f[name], f[rules+"Rules.Active.Unnumbered"] = "1", "true"

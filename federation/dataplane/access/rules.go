@@ -27,11 +27,13 @@ type Policy struct {
 	// CallerHeader gives the service's HTTP pods the caller in a header.
 	CallerHeader bool   `json:",omitempty"`
 	Allow        []Rule `json:",omitempty"`
+	// Ref marks a stand-in for policies that the policy store has under a key of their own. A stand-in allows nobody.
+	Ref string `json:",omitempty"`
 }
 
 // Equal says whether two policies differ in nothing.
 func (p Policy) Equal(o Policy) bool {
-	return p.Name == o.Name && p.Audit == o.Audit && p.CallerHeader == o.CallerHeader && slices.EqualFunc(p.Allow, o.Allow, Rule.Equal)
+	return p.Name == o.Name && p.Audit == o.Audit && p.CallerHeader == o.CallerHeader && p.Ref == o.Ref && slices.EqualFunc(p.Allow, o.Allow, Rule.Equal)
 }
 
 // Rules are the compiled policies of one exported service. All methods accept a nil receiver.
@@ -90,5 +92,10 @@ func (r *Rules) NeedsCallers() bool {
 
 // Equal says whether two were compiled from the same input.
 func (r *Rules) Equal(o *Rules) bool {
-	return r == o || r.DefaultDeny() == o.DefaultDeny() && slices.EqualFunc(r.Policies(), o.Policies(), Policy.Equal)
+	return r == o || r.CompiledFrom(o.Policies(), o.DefaultDeny())
+}
+
+// CompiledFrom says whether Compile would return equal rules for this input.
+func (r *Rules) CompiledFrom(policies []Policy, defaultDeny bool) bool {
+	return r.DefaultDeny() == defaultDeny && SamePolicies(r.Policies(), policies)
 }

@@ -1,8 +1,9 @@
 package access
 
 import (
-	"cmp"
 	"encoding/json"
+	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -11,18 +12,44 @@ import (
 // MaxSharedBytes bounds, as JSON, the policies that a cluster shares for one service, and those that it inherits for one.
 const MaxSharedBytes = 48 << 10
 
-// Shared is what one cluster tells the other exporters about access to a service. It outlasts the cluster's export.
+// Shared is what one cluster tells the others about the restrictions of a service. It outlasts the cluster's export.
+// Package decide/kept reads and makes it.
 type Shared struct {
 	Cluster federation.ClusterName
 	Service federation.ServiceName
+	// Export is the UID of the last ServiceExport that the cluster has had for the service; empty is none or unknown.
+	Export string
+
 	// Policies are the cluster's own enforced policies. TooLarge takes their place beyond MaxSharedBytes.
 	Policies []Policy
 	TooLarge bool
-	// Lifted says that the cluster has deleted the last of them. Only that ends the copies of other clusters, so that
+	// Version rises above that of every copy when the cluster changes or lifts its policies.
+	Version uint64
+	// Lifting says that the policies have been deleted while the export stays. They bind only the other exporters.
+	// Retired says that they have gone with the export. They bind every exporter until somebody ends them.
+	Lifting, Retired bool
+	// Lifted says that the cluster has ended its policies. Only that ends the copies of other clusters, so that
 	// nothing opens when a cluster is removed or a value is missing from the store.
 	Lifted bool
 	// Kept is the copy of what the cluster inherits.
 	Kept []Inherited
+
+	// Residencies are copies of the residency rules that bind the service.
+	Residencies []federation.ResidencyCopy
+	// Deletions are about the cluster's own RoutingPolicies that have gone, and of which copies remain.
+	Deletions []Deletion
+
+	// Compact has the policy store keep large lists of policies once for the namespace.
+	Compact bool
+}
+
+// Deletion says what becomes of the residency rule of a RoutingPolicy that has been deleted.
+type Deletion struct {
+	// Name and Order are the policy's.
+	Name  string `json:"name"`
+	Order uint64 `json:"order"`
+	// Lifted ends the rule. Otherwise it is kept.
+	Lifted bool `json:"lifted,omitempty"`
 }
 
 // Inherited are the policies of some clusters that apply to an exporter without enforced policies of its own.
@@ -31,117 +58,35 @@ type Inherited struct {
 	Owners []federation.ClusterName
 	// Policies are empty if they are too large or have not been read. They then allow nobody.
 	Policies []Policy
+	// Versions has each owner's Shared.Version, unless that is 0.
+	Versions map[federation.ClusterName]uint64 `json:",omitempty"`
 }
 
-func (s *Shared) owns() bool { return len(s.Policies) > 0 || s.TooLarge }
+// Owns says whether the cluster states policies of its own.
+func (s *Shared) Owns() bool { return len(s.Policies) > 0 || s.TooLarge }
 
 // Empty says whether the cluster has nothing to tell.
-func (s *Shared) Empty() bool { return !s.owns() && !s.Lifted && len(s.Kept) == 0 }
+func (s *Shared) Empty() bool {
+	return !s.Owns() && !s.Lifted && len(s.Kept)+len(s.Residencies)+len(s.Deletions) == 0
+}
 
 // Equal says whether two tell the same.
 func (s *Shared) Equal(o *Shared) bool {
-	return s.TooLarge == o.TooLarge && s.Lifted == o.Lifted && slices.EqualFunc(s.Policies, o.Policies, Policy.Equal) &&
+	if s.Empty() || o.Empty() {
+		return s.Empty() == o.Empty()
+	}
+	return s.Export == o.Export && s.Version == o.Version && s.Compact == o.Compact &&
+		s.TooLarge == o.TooLarge && s.Lifting == o.Lifting && s.Retired == o.Retired && s.Lifted == o.Lifted &&
+		SamePolicies(s.Policies, o.Policies) && slices.Equal(s.Deletions, o.Deletions) &&
+		slices.EqualFunc(s.Residencies, o.Residencies, func(a, b federation.ResidencyCopy) bool { return reflect.DeepEqual(a, b) }) &&
 		slices.EqualFunc(s.Kept, o.Kept, func(a, b Inherited) bool {
-			return slices.Equal(a.Owners, b.Owners) && slices.EqualFunc(a.Policies, b.Policies, Policy.Equal)
+			return slices.Equal(a.Owners, b.Owners) && maps.Equal(a.Versions, b.Versions) && SamePolicies(a.Policies, b.Policies)
 		})
 }
 
-// Service is what the policy store has about one service.
-type Service struct {
-	Exports []federation.Export
-	// Shared is sorted by cluster.
-	Shared []Shared
-}
-
-// SharedBy returns what a cluster has told, which is empty if it has told nothing.
-func (s Service) SharedBy(cluster federation.ClusterName) *Shared {
-	if i := slices.IndexFunc(s.Shared, func(o Shared) bool { return o.Cluster == cluster }); i >= 0 {
-		return &s.Shared[i]
-	}
-	return &Shared{}
-}
-
-// Inherited returns the policies that apply to an exporter without its own. An owner's own word is final.
-// Without it, every copy counts, so that no cluster can widen what another has kept.
-func (s Service) Inherited(self federation.ClusterName) (out []Inherited) {
-	add := func(owner federation.ClusterName, policies []Policy) {
-		i := slices.IndexFunc(out, func(o Inherited) bool { return slices.EqualFunc(o.Policies, policies, Policy.Equal) })
-		if i < 0 {
-			out = append(out, Inherited{Owners: []federation.ClusterName{owner}, Policies: policies})
-		} else if at, found := slices.BinarySearch(out[i].Owners, owner); !found {
-			out[i].Owners = slices.Insert(out[i].Owners, at, owner)
-		}
-	}
-	silent := func(owner federation.ClusterName) bool {
-		word := s.SharedBy(owner)
-		return !word.owns() && !word.Lifted
-	}
-	for _, shared := range s.Shared {
-		if shared.owns() && shared.Cluster != self {
-			add(shared.Cluster, shared.Policies)
-		}
-		for _, kept := range shared.Kept {
-			for _, owner := range kept.Owners {
-				if silent(owner) {
-					add(owner, kept.Policies)
-				}
-			}
-		}
-	}
-	for i := range s.Exports {
-		if e := &s.Exports[i]; e.Audience.SharesRules() && e.Cluster != self && silent(e.Cluster) && !slices.Contains(Owners(out), e.Cluster) {
-			add(e.Cluster, nil)
-		}
-	}
-	if tooLarge(out) {
-		return []Inherited{{Owners: Owners(out)}}
-	}
-	slices.SortStableFunc(out, func(a, b Inherited) int {
-		return cmp.Or(slices.Compare(a.Owners, b.Owners), cmp.Compare(encoded(a.Policies), encoded(b.Policies)))
-	})
-	return out
-}
-
-// Next returns what a cluster has to tell from now on, given its enforced policies for the service. A cluster begins to
-// share or to keep policies only while it exports the service.
-func (s Service) Next(self federation.ClusterName, own []Policy, exporting bool) Shared {
-	was := s.SharedBy(self)
-	next := Shared{Cluster: self}
-	if len(own) > 0 && (exporting || was.owns() || was.Lifted) {
-		if next.TooLarge = tooLarge(own); !next.TooLarge {
-			next.Policies = own
-		}
-		return next
-	}
-	announced := slices.ContainsFunc(s.Exports, func(e federation.Export) bool { return e.Cluster == self && e.Audience.SharesRules() })
-	if was.owns() || was.Lifted || announced {
-		// Any exporter may be about to write a copy.
-		next.Lifted = len(s.Exports) > 0 || slices.ContainsFunc(s.Shared, func(o Shared) bool { return slices.Contains(Owners(o.Kept), self) })
-	}
-	if exporting || len(was.Kept) > 0 && len(own) == 0 {
-		next.Kept = s.Inherited(self)
-	}
-	return next
-}
-
-// Without returns the list without the word of some clusters, and without the copies of their policies. It is the
-// list itself if it has neither.
-func Without(all []Shared, drop func(federation.ClusterName) bool) (out []Shared) {
-	if !slices.ContainsFunc(all, func(s Shared) bool { return drop(s.Cluster) || slices.ContainsFunc(Owners(s.Kept), drop) }) {
-		return all
-	}
-	for _, shared := range all {
-		var kept []Inherited
-		for _, one := range shared.Kept {
-			if one.Owners = slices.DeleteFunc(slices.Clone(one.Owners), drop); len(one.Owners) > 0 {
-				kept = append(kept, one)
-			}
-		}
-		if shared.Kept = kept; !drop(shared.Cluster) {
-			out = append(out, shared)
-		}
-	}
-	return out
+// SamePolicies says whether two lists have equal policies in the same order.
+func SamePolicies(a, b []Policy) bool {
+	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0] || slices.EqualFunc(a, b, Policy.Equal))
 }
 
 // Owners lists the clusters that policies are inherited from, by name.
@@ -153,11 +98,11 @@ func Owners(all []Inherited) (owners []federation.ClusterName) {
 	return slices.Compact(owners)
 }
 
-func encoded[T Policy | Inherited](list []T) string {
-	text, _ := json.Marshal(list) // strings and booleans always encode
-	return string(text)
-}
-
-func tooLarge[T Policy | Inherited](list []T) bool {
-	return len(list) > 0 && len(encoded(list)) > MaxSharedBytes
+// Encoded returns a list as the JSON that MaxSharedBytes measures; an empty list is nil.
+func Encoded[T Policy | Inherited](list []T) []byte {
+	if len(list) == 0 {
+		return nil
+	}
+	text, _ := json.Marshal(list) // strings, numbers and booleans always encode
+	return text
 }

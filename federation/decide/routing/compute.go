@@ -148,7 +148,7 @@ func frame(in *Inputs, book *rulebook) table.Table {
 		Served: in.Served, Operators: in.Operators, Bundles: in.Bundles, PodRoutes: podRoutes(in, book), Transit: in.Members[in.Self].Transit,
 	}
 	t.Place.Location, t.Place.Attested = in.Locations[in.Self]
-	if book.restricts > 0 {
+	if book.restricts > 0 || keepsPolicyAge(in) {
 		t.PolicyAge = (max(0, in.PolicyAge) + ageStep - 1) / ageStep * ageStep
 	}
 	if book.restricts+book.ejects > 0 || restricted(in) {
@@ -162,11 +162,23 @@ func frame(in *Inputs, book *rulebook) table.Table {
 	return t
 }
 
-// restricted says whether an export of a service that we serve asks for a residency.
+// restricted says whether an export of a service that we serve asks for a residency, or has a kept one.
 func restricted(in *Inputs) bool {
 	for port := range in.Served {
-		if slices.ContainsFunc(in.Exports[port.Service], func(e federation.Export) bool { return e.Residency.Asks() }) {
+		if slices.ContainsFunc(in.Exports[port.Service], func(e federation.Export) bool { return e.Residency.Asks() || len(e.Kept) > 0 }) {
 			return true
+		}
+	}
+	return false
+}
+
+// keepsPolicyAge says whether a kept residency bounds the age of the rules.
+func keepsPolicyAge(in *Inputs) bool {
+	for _, exports := range in.Exports {
+		for i := 0; len(exports) > 0 && i < len(exports[0].Kept); i++ {
+			if exports[0].Kept[i].Residency.MaxPolicyAge > 0 {
+				return true
+			}
 		}
 	}
 	return false

@@ -131,9 +131,6 @@ func (x *index) speaking(svc federation.ServiceName, exports []federation.Export
 		if add(exports[i].Labels); len(exports[i].Labels) >= federation.MaxExportLabels { // it may have any label that was cut off
 			wider = append(wider, x.anyLabel[svc.Namespace]...)
 		}
-		for _, kept := range exports[i].KeptLabels {
-			add(kept.Labels)
-		}
 	}
 	if len(wider) == 0 {
 		return x.named[svc]

@@ -33,7 +33,7 @@ func TestPropertyRulebookIsWhatASearchFinds(t *testing.T) {
 		var book *rulebook
 		for _, svc := range services {
 			book = book.of(policies)
-			exports := []federation.Export{{Labels: labels.Draw(t, "first")}, {Labels: labels.Draw(t, "second"), KeptLabels: []federation.KeptLabels{{Labels: labels.Draw(t, "kept")}}}}
+			exports := []federation.Export{{Labels: labels.Draw(t, "first")}, {Labels: labels.Draw(t, "second")}}
 			if got, want := book.rule(svc, exports), Rule(policies, svc, exports); !reflect.DeepEqual(got, want) {
 				t.Fatalf("%s: %+v, want %+v", svc, got, want)
 			}

@@ -14,7 +14,7 @@ type Ruling struct {
 	// that sets it. Of the copies of a policy in several clusters only the first counts, so that its rollouts and undos hold.
 	Policies []*federation.Policy
 	// Residencies bind whoever decides: those of every policy that reaches the service and
-	// asks for one, by order, and then those of its exports.
+	// asks for one, by order, then those of its exports, and then the kept ones.
 	Residencies []table.BoundResidency
 	// Active is the policy whose active cluster binds whoever decides; nil is none. See Binding.
 	Active *federation.Policy
@@ -22,7 +22,7 @@ type Ruling struct {
 
 // Rule says which of policies, which are sorted by Order, hold for a service with these
 // exports, which are sorted by Order too. The first export's labels say which policies
-// set its rules, so that all clusters read the same; a residency binds if any export has or keeps the labels
+// set its rules, so that all clusters read the same; a residency binds if any export has the labels
 // (fail closed).
 func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []federation.Export) Ruling {
 	var out Ruling
@@ -34,7 +34,7 @@ func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []f
 		if p.Active.IsSet() && slices.Contains(p.Targets, svc) {
 			out.Active = Binding(out.Active, p)
 		}
-		if asks && (reaches(p, svc, exports, mayHave) || keptFor(p, svc, exports)) {
+		if asks && reaches(p, svc, exports, mayHave) {
 			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: p.ID, Residency: p.Residency})
 		}
 	}
@@ -44,7 +44,17 @@ func Rule(policies []*federation.Policy, svc federation.ServiceName, exports []f
 			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: federation.ResidencyOf(e.Cluster, svc), Residency: e.Residency})
 		}
 	}
+	for i := 0; len(exports) > 0 && i < len(exports[0].Kept); i++ {
+		if c := &exports[0].Kept[i]; !c.LabelsOnly() {
+			out.Residencies = append(out.Residencies, table.BoundResidency{Policy: federation.KeptResidencyOf(c.Source.Origin, svc), Residency: c.Residency})
+		}
+	}
 	return out
+}
+
+// Confines says whether a policy has a residency rule that binds a service with these exports.
+func Confines(p *federation.Policy, svc federation.ServiceName, exports []federation.Export) bool {
+	return p.Residency.Asks() && reaches(p, svc, exports, mayHave)
 }
 
 // narrowestFirst sorts policies by scope, and drops all but the first copy of each.

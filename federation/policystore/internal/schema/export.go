@@ -19,12 +19,19 @@ type exportValue struct {
 	Created int64 `json:"created,omitempty"`
 	// Labels are at most federation.MaxExportLabels.
 	Labels map[string]string `json:"labels"`
-	// KeptLabels are at most federation.MaxKeptLabels.
-	KeptLabels []federation.KeptLabels `json:"keptLabels"`
+	// KeptLabels are in some stored values. They are written as null.
+	KeptLabels []keptLabelsValue `json:"keptLabels"`
 	// Residency is a residencyValue, read as that of a policy; null is none.
 	Residency json.RawMessage `json:"residency"`
 	serviceValue
 	accessValue
+}
+
+// keptLabelsValue has labels of another cluster's export, by which a residency rule selects the service.
+type keptLabelsValue struct {
+	Cluster federation.ClusterName `json:"cluster"`
+	Order   uint64                 `json:"order"`
+	Labels  map[string]string      `json:"labels"`
 }
 
 type portValue struct {
@@ -36,7 +43,7 @@ type portValue struct {
 
 func exportToValue(e federation.Export) exportValue {
 	v := exportValue{header: header{schemaVersion}, Order: e.Order, Ports: []portValue{}, EarlyData: e.EarlyData, Headless: e.Headless, Labels: e.Labels, Residency: exportResidencyToValue(e.Residency, e.Fence)}
-	v.serviceValue, v.KeptLabels = serviceToValue(e), e.KeptLabels
+	v.serviceValue = serviceToValue(e)
 	v.Audience = (*audienceValue)(e.Audience)
 	if !e.Created.IsZero() {
 		v.Created = e.Created.Unix()
@@ -64,7 +71,9 @@ func DecodeExport(r Ref, data []byte) (federation.Export, error) {
 	e := federation.Export{
 		Cluster: r.Cluster, Service: federation.ServiceName{Namespace: r.Namespace, Name: r.Name},
 		Order: v.Order, EarlyData: v.EarlyData, Headless: v.Headless, Labels: v.Labels,
-		KeptLabels: v.KeptLabels[:min(len(v.KeptLabels), federation.MaxKeptLabels)],
+	}
+	for _, k := range v.KeptLabels[:min(len(v.KeptLabels), federation.MaxResidencyCopies)] {
+		e.Kept = append(e.Kept, federation.ResidencyCopy{Labels: k.Labels, Labelled: k.Cluster, LabelledOrder: k.Order})
 	}
 	e.Residency, e.Fence = readExportResidency(v.Residency)
 	if e.Residency.MaxPolicyAge > 0 { // no export of this version has one, and tables count its age for policies alone

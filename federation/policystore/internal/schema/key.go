@@ -178,7 +178,8 @@ func parseNested(key string, p []string) (Ref, bool) {
 	case keyShape{Exports, 3}:
 		return Ref{Kind: Endorsements, Cluster: federation.ClusterName(p[1])}, Kind(p[2]) == Endorsements
 	case keyShape{Exports, 5}:
-		return Ref{Kind: SharedAccess, Cluster: federation.ClusterName(p[1]), Namespace: p[2], Name: p[3]}, Kind(p[4]) == SharedAccess
+		kind := Kind(p[4])
+		return Ref{Kind: kind, Cluster: federation.ClusterName(p[1]), Namespace: p[2], Name: p[3]}, kind == SharedAccess || kind == AccessPolicies
 	case keyShape{Admissions, 5}:
 		return Ref{Kind: Removals, Cluster: federation.ClusterName(p[1]), Name: p[2]}, strings.HasSuffix(key, removalSuffix)
 	case keyShape{Policies, 5}:
@@ -249,4 +250,14 @@ func (k Keys) Removal(author, cluster federation.ClusterName) string {
 // SharedAccess is the key of what a cluster tells about access to a service.
 func (k Keys) SharedAccess(c federation.ClusterName, s federation.ServiceName) string {
 	return k.Export(c, s) + "/" + string(SharedAccess)
+}
+
+// Namespace is the prefix of a cluster's exports in a namespace, and of what it tells about access to them.
+func (k Keys) Namespace(c federation.ClusterName, namespace string) string {
+	return k.Of(Exports, c) + namespace + "/"
+}
+
+// AccessPolicies is the key of the policies that a stand-in refers to.
+func (k Keys) AccessPolicies(c federation.ClusterName, namespace, ref string) string {
+	return k.Namespace(c, namespace) + ref + "/" + string(AccessPolicies)
 }

@@ -30,6 +30,8 @@ type memberValue struct {
 	// Trust is a rotation.Statement, and TrustEpoch the Epoch of the leader that has written it.
 	Trust      json.RawMessage `json:"trust,omitempty"`
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
+	// Restored is left out by a writer that has none, so the stored one stays.
+	Restored string `json:"restored,omitempty"`
 }
 
 type gatewayValue struct {
@@ -42,7 +44,7 @@ type gatewayValue struct {
 func memberToValue(m federation.Member) memberValue {
 	v := memberValue{
 		header: header{schemaVersion}, Region: m.Region, Zone: m.Zone, Jurisdiction: m.Jurisdiction, TrustDomain: m.TrustDomain,
-		InstanceID: m.InstanceID, Gateways: []gatewayValue{}, APIServerLost: m.APIServerLost, Epoch: m.Epoch,
+		InstanceID: m.InstanceID, Gateways: []gatewayValue{}, APIServerLost: m.APIServerLost, Epoch: m.Epoch, Restored: m.Restored,
 	}
 	if m.Level != 0 {
 		v.Level, v.LevelEpoch = m.Level, m.Epoch
@@ -72,6 +74,11 @@ func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
 	return encodeValue(v, old)
 }
 
+// MarkRestored returns a stored registration without its signature, and with another federation.Member.Restored.
+func MarkRestored(old []byte, mark string) ([]byte, error) {
+	return encodeValue(map[string]string{"restored": mark}, old)
+}
+
 // UnverifiedTrust returns the statement in a registration whose signature has not been verified.
 func UnverifiedTrust(data []byte) string {
 	var v memberValue
@@ -95,7 +102,7 @@ func DecodeMember(r Ref, data []byte) (federation.Member, error) {
 	}
 	m := federation.Member{
 		Name: r.Cluster, Region: v.Region, Zone: v.Zone, Jurisdiction: v.Jurisdiction,
-		TrustDomain: v.TrustDomain, InstanceID: v.InstanceID, APIServerLost: v.APIServerLost, Epoch: v.Epoch,
+		TrustDomain: v.TrustDomain, InstanceID: v.InstanceID, APIServerLost: v.APIServerLost, Epoch: v.Epoch, Restored: short(v.Restored),
 		Transit:   v.Epoch != 0 && v.TransitEpoch != nil && *v.TransitEpoch == v.Epoch,
 		LeaseLost: v.Epoch != 0 && v.LeaseLostEpoch != nil && *v.LeaseLostEpoch == v.Epoch,
 	}
