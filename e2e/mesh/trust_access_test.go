@@ -48,7 +48,7 @@ func (s *trustScene) whoMayCall(t *testing.T) {
 	t.Run("Audit reports what it would refuse", a.audits)
 	t.Run("one namespace is allowed and its neighbour refused", a.enforces)
 	t.Run("a cluster that may not call has no import", a.hidesImport)
-	t.Run("a policy that names nobody or an unknown cluster changes nothing", a.refusesBadPolicies)
+	t.Run("a policy that names nobody is refused, and an unknown cluster gets nothing", a.refusesBadPolicies)
 	t.Run("the header names the caller, whatever the client sends", a.namesCaller)
 	t.Run("a new pod's first connection waits for its address", a.awaitsAddress)
 	t.Run("a pod that inherits an address does not inherit its rights", a.inherits)
@@ -153,10 +153,13 @@ func (a *accessScene) refusesBadPolicies(t *testing.T) {
 	if err := a.world.Clusters["us-west"].Apply(t.Context(), bankPolicy("allow: []")); err == nil || !strings.Contains(err.Error(), "names nobody") {
 		t.Errorf("applying a policy that names nobody: %v", err)
 	}
-	a.apply(t, "allow: [{clusters: [eu-wset]}]")
+	a.apply(t, "allow: [{clusters: [eu-wset]}, {callers: [{namespace: team-b}]}]")
 	a.awaitCondition(t, "accesspolicy/callers", "Accepted", api.ReasonUnknownCluster)
-	a.web.is(t, served)
-	a.neighbour.is(t, refused)
+	a.web.becomes(t, refused)
+	a.neighbour.becomes(t, served)
+	a.apply(t, teamA)
+	a.web.becomes(t, served)
+	a.neighbour.becomes(t, refused)
 }
 
 func (a *accessScene) namesCaller(t *testing.T) {

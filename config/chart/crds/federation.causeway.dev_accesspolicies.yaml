@@ -191,9 +191,9 @@ spec:
             properties:
               accepted:
                 description: |-
-                  accepted is the last spec that the operator accepted. While a later spec is refused, this one
-                  stays in force for the services that it selects. The refused spec applies to the services that
-                  only it selects, but its rules match no call if they exceed the namespace's limit (TooManyRules).
+                  accepted is the last spec that the operator accepted whole. A later spec applies even if it is
+                  not accepted: an unknown cluster or region in it matches no call, and neither do the rules that
+                  exceed the namespace's limit (TooManyRules).
                 properties:
                   allow:
                     description: allow lists who may call. One matching rule is enough.

@@ -223,7 +223,7 @@ func (c *Controller) apply(epoch uint64, policies map[types.UID]*api.AccessPolic
 	judgements := judge(policies, c.accepted, newDirectory(view))
 	for _, j := range judgements {
 		namespace := j.policy.Namespace
-		inForce.ByNamespace[namespace] = append(inForce.ByNamespace[namespace], j.inForce()...)
+		inForce.ByNamespace[namespace] = append(inForce.ByNamespace[namespace], j.inForce())
 		accepted[j.policy.UID], pending = j.accepted, pending || j.reason == api.ReasonPending
 		if change, ok := j.statusChange(view); ok {
 			changes = append(changes, change)

@@ -30,6 +30,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/service/export"
 	"github.com/causeway-mesh/causeway/controllers/service/serviceimport"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/kept"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/internal/testneed"
@@ -91,7 +92,7 @@ func (s *scene) restart() {
 	recorder := mgr.GetEventRecorder("test")
 	for _, c := range []controllers.Controller{
 		accesspolicy.NewController(recorder, e),
-		export.NewController(mgr.GetClient(), recorder, e, mgr.Elected(), nil),
+		export.NewController(mgr.GetClient(), recorder, e, mgr.Elected(), nil).WithLiftDelay(kept.MinDelay),
 		serviceimport.NewController(mgr.GetClient(), recorder, e, mgr.Elected(), nil),
 	} {
 		if err := c.Register(mgr); err != nil {
@@ -206,12 +207,13 @@ func TestTheLifeOfAPolicy(t *testing.T) {
 	s.awaitImport(true)
 
 	s.aFirstRefusedPolicyLeavesNothingOpen()
-	s.aRefusedEditKeepsWhatWorkedAndSaysSo()
+	s.anEditWithAnUnknownNameStillRemovesACaller()
 	s.aClusterThatLeftFreezesNothing()
 	s.withoutTheRightToListRulesFailClosed()
 	s.theDefaultDecidesWithoutAPolicy()
 	s.guardedPodsAreNotImportedAtTheirOwnAddresses()
 	s.anExportThatPassesUnreadSaysThatItsCallerHeaderCanBeForged()
+	s.restrictionsOutliveTheirObjects()
 }
 
 func (s *scene) anExportThatPassesUnreadSaysThatItsCallerHeaderCanBeForged() {
@@ -244,12 +246,12 @@ func (s *scene) aFirstRefusedPolicyLeavesNothingOpen() {
 	s.awaitImport(true)
 }
 
-func (s *scene) aRefusedEditKeepsWhatWorkedAndSaysSo() {
+func (s *scene) anEditWithAnUnknownNameStillRemovesACaller() {
 	p := s.allow(api.ReasonUnknownCluster, []string{"checkout", "cart"}, "us-east", "ap-south")
-	controllertest.Want(s.t, p.Status.Conditions, api.ConditionAccepted, metav1.ConditionFalse, api.ReasonUnknownCluster, "Generation 2 stays", `Still allowed: [{"clusters":["eu-west"]}]`)
+	controllertest.Want(s.t, p.Status.Conditions, api.ConditionAccepted, metav1.ConditionFalse, api.ReasonUnknownCluster, "no cluster ap-south", "applies as written")
 	s.awaitExport("cart", api.ReasonPolicyRefused)
 	s.restart()
-	if old, added := s.admitted("checkout"), s.admitted("cart"); len(old) != 2 || len(added) != 1 {
+	if old, added := s.admitted("checkout"), s.admitted("cart"); len(old) != 1 || len(added) != 1 {
 		s.t.Errorf("after a restart checkout admits %v, and cart %v", old, added)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -28,12 +29,12 @@ type version struct {
 type judgement struct {
 	policy    *api.AccessPolicy
 	directory directory
-	// accepted is the last version that was accepted, which may be the latest.
+	// accepted is the last version that was accepted whole, which may be the latest.
 	accepted version
 	// reason and cause say why the latest spec is not accepted; empty if it is.
 	reason, cause string
-	// oversized says that the namespace has no capacity for the rules of a refused spec.
-	oversized bool
+	// allow are the rules of the latest spec for which the namespace has capacity.
+	allow []api.AccessRule
 }
 
 // judge decides on the latest spec of each policy. accepted has the results of the previous call, which go
@@ -63,14 +64,14 @@ func judge(policies map[types.UID]*api.AccessPolicy, accepted map[types.UID]vers
 // more it has afterwards.
 func (j *judgement) decide(free int) (growth int) {
 	latest := &j.policy.Spec
-	growth = size(latest) - size(j.accepted.spec)
+	j.allow, growth = latest.Allow, size(latest)-size(j.accepted.spec)
 	reason, cause := j.directory.check(namesIn(latest).without(namesIn(j.accepted.spec)))
 	switch {
 	case reason != "" && !j.directory.complete:
 		j.reason, j.cause = api.ReasonPending, "waits until the operator knows the federation's members"
 		return 0
 	case growth > max(free, 0):
-		j.reason = api.ReasonTooManyRules
+		j.reason, j.allow = api.ReasonTooManyRules, fitting(latest.Allow, j.accepted.spec, size(j.accepted.spec)+max(free, 0))
 		j.cause = fmt.Sprintf("the policies of a namespace may name %d clusters, regions and callers in all: name whole namespaces, or merge rules", maxNamespaceNames)
 	case reason != "":
 		j.reason, j.cause = reason, cause+": correct the name, or let that cluster join"
@@ -78,10 +79,26 @@ func (j *judgement) decide(free int) (growth int) {
 		j.accepted = version{latest, j.policy.Generation}
 		return growth
 	}
-	if j.oversized = size(latest) > free; j.oversized {
-		return 0
+	return max(0, size(&api.AccessPolicySpec{Allow: j.allow})-size(j.accepted.spec))
+}
+
+// fitting returns rules with at most so many names in all, in their order. Those that were accepted before have precedence.
+func fitting(rules []api.AccessRule, accepted *api.AccessPolicySpec, names int) (out []api.AccessRule) {
+	fits := make([]bool, len(rules))
+	for _, onlyAccepted := range []bool{true, false} {
+		for i, rule := range rules {
+			known := accepted != nil && slices.ContainsFunc(accepted.Allow, func(o api.AccessRule) bool { return reflect.DeepEqual(o, rule) })
+			if n := size(&api.AccessPolicySpec{Allow: rules[i : i+1]}); known == onlyAccepted && n <= names {
+				fits[i], names = true, names-n
+			}
+		}
 	}
-	return size(latest) // it is in force beside the accepted one
+	for i, rule := range rules {
+		if fits[i] {
+			out = append(out, rule)
+		}
+	}
+	return out
 }
 
 func size(spec *api.AccessPolicySpec) (names int) {
@@ -94,26 +111,11 @@ func size(spec *api.AccessPolicySpec) (names int) {
 	return names
 }
 
-// inForce returns the accepted version and, after it, a refused one. The latter governs the services that
-// only it selects, which would otherwise be open. An unknown name in it matches nobody.
-func (j *judgement) inForce() (versions []reconcile.AccessPolicy) {
-	refused := j.reason != ""
-	if j.accepted.spec != nil {
-		versions = append(versions, translate(j.policy.Name, j.accepted.spec, refused))
-	}
-	if refused {
-		latest := translate(j.policy.Name, &j.policy.Spec, true)
-		if j.oversized {
-			latest.Allow = nil
-		}
-		versions = append(versions, latest)
-	}
-	return versions
-}
-
-func translate(name string, spec *api.AccessPolicySpec, refused bool) reconcile.AccessPolicy {
-	p := access.Policy{Name: name, Audit: spec.Mode == api.AccessAudit, CallerHeader: spec.CallerHeader}
-	for _, rule := range spec.Allow {
+// inForce returns what applies of the latest spec. An unknown name in it matches nobody.
+func (j *judgement) inForce() reconcile.AccessPolicy {
+	spec := &j.policy.Spec
+	p := access.Policy{Name: j.policy.Name, Audit: spec.Mode == api.AccessAudit, CallerHeader: spec.CallerHeader}
+	for _, rule := range j.allow {
 		var r access.Rule
 		for _, cluster := range rule.Clusters {
 			r.Clusters = append(r.Clusters, federation.ClusterName(cluster))
@@ -126,5 +128,5 @@ func translate(name string, spec *api.AccessPolicySpec, refused bool) reconcile.
 		}
 		p.Allow = append(p.Allow, r)
 	}
-	return reconcile.AccessPolicy{Policy: p, Services: spec.Services, Refused: refused}
+	return reconcile.AccessPolicy{Policy: p, Services: spec.Services, Refused: j.reason != ""}
 }

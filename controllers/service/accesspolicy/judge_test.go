@@ -2,7 +2,6 @@ package accesspolicy
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/dataplane/access"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
@@ -64,11 +64,16 @@ func TestWhichSpecsAreAccepted(t *testing.T) {
 	}
 }
 
-func TestARefusedEditFallsBackToTheLastAcceptedSpecEvenIfTheStatusIsBehind(t *testing.T) {
-	p := object("p", allowing("typo"), allowing("us-east", "eu-west"))
-	j := judge(byUID(p), map[types.UID]version{p.UID: {allowing("us-east"), 5}}, twoClusters())[0]
-	if got := j.inForce()[0].Allow[0].Clusters; !slices.Equal(got, []federation.ClusterName{"us-east"}) {
-		t.Errorf("in force: %v", got)
+func TestAnEditWithABadEntryTakesAccessAwayAndAppliesTheRest(t *testing.T) {
+	tooMany := api.AccessRule{Callers: make([]api.AccessCaller, maxNamespaceNames+1)}
+	for reason, bad := range map[string]api.AccessRule{api.ReasonUnknownCluster: {Clusters: []string{"typo"}}, api.ReasonTooManyRules: tooMany} {
+		edited := allowing("us-east")
+		edited.Allow = append(edited.Allow, bad)
+		j := judge(byUID(object("p", edited, allowing("us-east", "eu-west"))), nil, twoClusters())[0]
+		rules := access.Compile([]access.Policy{j.inForce().Policy}, false)
+		if j.reason != reason || !rules.Admits("us-east", "") || rules.Admits("eu-west", "") {
+			t.Errorf("%s: reason %q, and in force: %+v", reason, j.reason, rules.Policies())
+		}
 	}
 }
 
@@ -83,7 +88,7 @@ func TestAPolicyBeyondTheNamespacesLimitAllowsNobodyAndDisplacesNone(t *testing.
 	if all[0].reason != api.ReasonTooManyRules || all[1].reason != "" || all[2].reason != "" {
 		t.Fatalf("reasons: %q, %q, %q", all[0].reason, all[1].reason, all[2].reason)
 	}
-	if got := all[0].inForce(); len(got) != 1 || got[0].Allow != nil || !strings.Contains(all[0].consequence(), "allows nobody") {
+	if got := all[0].inForce(); got.Allow != nil || !strings.Contains(all[0].consequence(), "allows nobody") {
 		t.Errorf("in force: %+v. %s", got, all[0].consequence())
 	}
 }

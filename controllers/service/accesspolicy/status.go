@@ -2,7 +2,6 @@ package accesspolicy
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -49,27 +48,18 @@ func (j *judgement) statusChange(view *reconcile.View) (statusChange, bool) {
 	return statusChange{p, status}, !equality.Semantic.DeepEqual(status, p.Status)
 }
 
-// consequence says what is in force in place of a refused spec, and above all what that spec fails to take away.
+// consequence says what is in force of a spec that is not accepted whole.
 func (j *judgement) consequence() string {
-	old, latest := j.accepted.spec, &j.policy.Spec
-	switch {
-	case old == nil && j.oversized:
-		return "Until then the policy selects its services and allows nobody"
-	case old == nil:
-		return "Until then the policy applies as written, and an unknown name matches nobody"
+	if j.reason != api.ReasonTooManyRules {
+		return "The policy applies as written, and an unknown name matches nobody"
 	}
-	text := fmt.Sprintf("Generation %d stays in force", j.accepted.generation)
-	if old.Mode == api.AccessAudit {
-		return text + ", in mode Audit: it refuses nobody"
+	var left []int
+	for i, rule := range j.policy.Spec.Allow {
+		if !slices.ContainsFunc(j.allow, func(o api.AccessRule) bool { return reflect.DeepEqual(o, rule) }) {
+			left = append(left, i)
+		}
 	}
-	dropped := slices.DeleteFunc(slices.Clone(old.Allow), func(rule api.AccessRule) bool {
-		return slices.ContainsFunc(latest.Allow, func(kept api.AccessRule) bool { return reflect.DeepEqual(rule, kept) })
-	})
-	if len(dropped) == 0 {
-		return text
-	}
-	rules, _ := json.Marshal(dropped) // plain strings
-	return text + ", so this edit takes no access away. Still allowed: " + string(rules)
+	return fmt.Sprintf("The policy applies, but each of its rules allow%v allows nobody", left)
 }
 
 // tellReferences warns of names that lead nowhere, but do not refuse the policy.
