@@ -1,7 +1,6 @@
 package accesspolicy_test
 
 import (
-	"errors"
 	"slices"
 	"testing"
 
@@ -17,7 +16,6 @@ import (
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/engine"
 	"github.com/causeway-mesh/causeway/federation/explain"
-	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
 // retirement is a service in a namespace of its own, which us-east restricts and a standby exports too.
@@ -67,28 +65,18 @@ func (r *retirement) unexport() {
 	r.awaitExports(1)
 }
 
-// staysUntilDeleted wants the restriction to hold all the way until it is listed as kept, and to end by its revocation.
-func (r *retirement) staysUntilDeleted(title string) {
-	var listed explain.AuthoredValue
+// isKept wants the restriction to hold all the way until it is listed as kept, and to end with the last export.
+func (r *retirement) isKept(title string) {
 	controllertest.Await(r.t, title+" to be listed", func() bool {
 		if !r.restricted() {
 			r.t.Fatal("the standby admits everybody")
 		}
 		now, _ := r.standby.Authored()
-		at := slices.IndexFunc(now.Values, func(v explain.AuthoredValue) bool { return v.Title() == r.name.Namespace+"/"+title })
-		if at >= 0 {
-			listed = now.Values[at]
-		}
-		return at >= 0
+		return slices.ContainsFunc(now.Values, func(v explain.AuthoredValue) bool { return v.Title() == r.name.Namespace+"/"+title })
 	})
-	controllertest.Await(r.t, "the revocation", func() bool {
-		err := r.standby.Amend(r.t.Context(), federation.Amendment{Revoke: []federation.Revocation{listed.Revocation()}})
-		if !errors.Is(err, policystore.ErrStale) {
-			r.must(err)
-		}
-		return err == nil
-	})
-	controllertest.Await(r.t, "the standby to open", func() bool { return !r.restricted() })
+	controllertest.Delete(r.t, r.kube, &mcs.ServiceExport{ObjectMeta: r.meta()})
+	r.must(r.standby.RemoveExport(r.t.Context(), r.name))
+	controllertest.Await(r.t, "the rule to end", func() bool { return len(r.euWest.State().SharedAccess[r.name]) == 0 })
 }
 
 // awaitDecision waits until the owner has written that the standby keeps or lifts its rules.
@@ -112,14 +100,14 @@ func (s *scene) restrictionsOutliveTheirObjects() {
 			r.unexport()
 			controllertest.Delete(r.t, r.kube, policy(r))
 			r.awaitDecision()
-			r.staysUntilDeleted("Access.db")
+			r.isKept("Access.db")
 		},
 		"the policy goes first": func(r *retirement) {
 			r.begin(nil, policy(r))
 			controllertest.Delete(r.t, r.kube, policy(r))
 			r.unexport()
 			r.awaitDecision()
-			r.staysUntilDeleted("Access.db")
+			r.isKept("Access.db")
 		},
 		"only the policy goes": func(r *retirement) {
 			r.begin(nil, policy(r))
@@ -129,7 +117,7 @@ func (s *scene) restrictionsOutliveTheirObjects() {
 		"an annotated export goes": func(r *retirement) {
 			r.begin(map[string]string{api.AnnotationDeniedRegions: "eu-west"})
 			r.unexport()
-			r.staysUntilDeleted("Residency.db")
+			r.isKept("Residency.db")
 		},
 		"the author's namespace goes": func(r *retirement) {
 			p := federation.Policy{ID: federation.PolicyID{Origin: "us-east", Namespace: r.name.Namespace, Name: "p"}}
@@ -141,12 +129,12 @@ func (s *scene) restrictionsOutliveTheirObjects() {
 			r.must(r.kube.Delete(r.t.Context(), &corev1.Namespace{Name: r.name.Namespace}))
 			r.must(r.engine.RemovePolicy(r.t.Context(), p.ID))
 			r.awaitDecision()
-			r.staysUntilDeleted("Residency.db")
+			r.isKept("Residency.db")
 		},
 		"a NetworkPolicy closes the export": func(r *retirement) {
 			r.begin(nil, &networkingv1.NetworkPolicy{ObjectMeta: r.meta()})
 			r.unexport()
-			r.staysUntilDeleted("Access.db")
+			r.isKept("Access.db")
 		},
 	} {
 		s.t.Run(name, func(t *testing.T) {
