@@ -19,6 +19,8 @@ type Shared struct {
 	Service federation.ServiceName
 	// Export is the UID of the last ServiceExport that the cluster has had for the service; empty is none or unknown.
 	Export string
+	// Unpublished says that this ServiceExport exists, and is not in the store, as while it has no Service.
+	Unpublished bool
 
 	// Policies are the cluster's own enforced policies. TooLarge takes their place beyond MaxSharedBytes.
 	Policies []Policy
@@ -75,7 +77,7 @@ func (s *Shared) Equal(o *Shared) bool {
 	if s.Empty() || o.Empty() {
 		return s.Empty() == o.Empty()
 	}
-	return s.Export == o.Export && s.Version == o.Version && s.Compact == o.Compact &&
+	return s.Export == o.Export && s.Unpublished == o.Unpublished && s.Version == o.Version && s.Compact == o.Compact &&
 		s.TooLarge == o.TooLarge && s.Lifting == o.Lifting && s.Retired == o.Retired && s.Lifted == o.Lifted &&
 		SamePolicies(s.Policies, o.Policies) && slices.Equal(s.Deletions, o.Deletions) &&
 		slices.EqualFunc(s.Residencies, o.Residencies, func(a, b federation.ResidencyCopy) bool { return reflect.DeepEqual(a, b) }) &&

@@ -101,12 +101,12 @@ func (s *Service) Deleted(l *Local) string {
 
 // Next returns what a cluster has to tell from now on. It begins to share rules only while it publishes an export.
 func (s *Service) Next(l *Local) access.Shared {
-	was := s.SharedBy(l.Cluster)
+	was, unpublished := s.SharedBy(l.Cluster), l.Export != "" && !l.Published && !l.Forbidden
 	if s.export(l.Cluster) != nil && !l.Published { // it is about to be withdrawn, and what binds it must be shared before
 		was, l = new(*was), new(*l)
 		was.Export, l.Published = cmp.Or(was.Export, l.Export, unknownExport), true
 	}
-	next := access.Shared{Cluster: l.Cluster, Service: s.Name, Export: cmp.Or(l.Export, was.Export)}
+	next := access.Shared{Cluster: l.Cluster, Service: s.Name, Export: cmp.Or(l.Export, was.Export), Unpublished: unpublished}
 	s.nextAccess(l, was, &next)
 	s.nextResidencies(l, was, &next)
 	if len(access.Encoded(next.Policies))+len(access.Encoded(next.Kept)) >= compactBytes {
@@ -119,7 +119,9 @@ func (s *Service) Next(l *Local) access.Shared {
 }
 
 // exported says whether any cluster exports the service, as far as this one knows.
-func (s *Service) exported(l *Local) bool { return l.Export != "" || len(s.Exports) > 0 }
+func (s *Service) exported(l *Local) bool {
+	return l.Export != "" || len(s.Exports) > 0 || slices.ContainsFunc(s.Shared, func(o access.Shared) bool { return o.Unpublished && o.Cluster != l.Cluster })
+}
 
 // copying says whether a cluster keeps copies: while it has a ServiceExport, and afterwards, if it has some, while any cluster exports.
 func (s *Service) copying(l *Local, hasCopies bool) bool {

@@ -18,6 +18,7 @@ const SharedAccess Kind = "access"
 type sharedAccessValue struct {
 	header
 	Export      string               `json:"export"`
+	Unpublished bool                 `json:"unpublished"`
 	Policies    []access.Policy      `json:"policies"`
 	TooLarge    bool                 `json:"tooLarge"`
 	Version     uint64               `json:"version"`
@@ -50,7 +51,7 @@ const maxAccessVersion = 1 << 53
 // EncodeSharedAccess encodes over old, the value that the key holds.
 func EncodeSharedAccess(s access.Shared, old []byte) ([]byte, error) {
 	v := sharedAccessValue{
-		header: header{schemaVersion}, Export: s.Export, Policies: s.Policies, TooLarge: s.TooLarge, Version: s.Version,
+		header: header{schemaVersion}, Export: s.Export, Unpublished: s.Unpublished, Policies: s.Policies, TooLarge: s.TooLarge, Version: s.Version,
 		Lifting: s.Lifting, Retired: s.Retired, Lifted: s.Lifted, Kept: s.Kept, Deletions: s.Deletions, Compact: s.Compact,
 	}
 	for i := range s.Residencies {
@@ -78,7 +79,7 @@ func DecodeSharedAccess(at Ref, data []byte) (access.Shared, error) {
 		}
 	}
 	s := access.Shared{
-		Cluster: at.Cluster, Service: federation.ServiceName{Namespace: at.Namespace, Name: at.Name}, Export: v.Export,
+		Cluster: at.Cluster, Service: federation.ServiceName{Namespace: at.Namespace, Name: at.Name}, Export: v.Export, Unpublished: v.Unpublished,
 		Policies: v.Policies, TooLarge: v.TooLarge, Version: min(v.Version, 2*maxAccessVersion), Lifting: v.Lifting, Retired: v.Retired, Lifted: v.Lifted,
 		Kept: v.Kept, Deletions: v.Deletions, Compact: v.Compact,
 	}
