@@ -14,14 +14,18 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
 	"github.com/causeway-mesh/causeway/controllers/setup/crds"
 	mesh "github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/decide/kept"
+	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/internal/crddeletion"
 	"github.com/causeway-mesh/causeway/internal/testneed"
@@ -31,7 +35,7 @@ import (
 func (o *operated) startOperator(config *rest.Config) (stop func()) {
 	e, stopEngine := controllertest.NewEngine(o.t, 0)
 	cfg := RunnerConfig{APIServer: config, Replica: "op-1", LeaseDuration: time.Minute, RenewDeadline: 40 * time.Second, RetryPeriod: 100 * time.Millisecond}
-	runner := NewRunner(cfg, Deps{Engine: e, Namespace: api.SystemNamespace}, slog.New(slog.DiscardHandler))
+	runner := NewRunner(cfg, Deps{Engine: e, Namespace: api.SystemNamespace, LiftDelay: kept.MinDelay}, slog.New(slog.DiscardHandler))
 	o.engine, o.runner = e, runner
 	ctx, cancel := context.WithCancel(o.t.Context())
 	var running sync.WaitGroup
@@ -124,27 +128,47 @@ func TestAMissingCRDCostsOnlyItsOwnFeature(t *testing.T) {
 	installAll()
 	o.awaitMissing(f)
 	controllertest.Await(t, "the import", func() bool { return controllertest.Exists(t, o.kube, &mcs.ServiceImport{ObjectMeta: o.meta("db")}) })
-	o.create(&api.RoutingPolicy{ObjectMeta: o.meta("order"), Spec: api.RoutingPolicySpec{
+	order := &api.RoutingPolicy{ObjectMeta: o.meta("order"), Spec: api.RoutingPolicySpec{
 		TargetRefs: []api.LocalPolicyTargetReference{{Name: "db"}}, RoutingRules: api.RoutingRules{Regions: []api.RegionName{"us-east"}},
-	}})
+	}}
+	o.create(order)
 	controllertest.Await(t, "the policy", func() bool {
 		return controllertest.Exists(t, o.kube, &api.EffectivePolicy{ObjectMeta: o.meta("us-east.order")})
 	})
 	o.drain("maintenance")
+	patch := func(object client.Object, spec string) {
+		if err := o.kube.Patch(t.Context(), object, client.RawPatch(types.MergePatchType, []byte(`{"spec":`+spec+`}`))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	patch(f, `{"authority":{"locations":[{"cluster":"us-east","region":"us-east"}]}}`)
+	controllertest.Await(t, "the location", func() bool { return len(o.engine.View().Locations) > 0 })
+	patch(order, `{"residency":{"allowedRegions":["us-east"]}}`)
+	o.create(&api.AccessPolicy{ObjectMeta: o.meta("local"), Spec: api.AccessPolicySpec{Allow: []api.AccessRule{{Clusters: []string{"us-east"}}}}})
+	restricted := func() bool {
+		view := o.engine.View()
+		return !view.Access.Rules(db, nil).Admits("eu-west", "") && len(routing.Rule(view.InForce(), db, view.Exports[db]).Residencies) > 0
+	}
+	observer := o.store.Member("eu-west", "other")
+	controllertest.Await(t, "the restrictions in the store", func() bool {
+		shared := observer.State().SharedAccess[db]
+		return restricted() && len(shared) > 0 && len(shared[0].Policies) > 0 && len(shared[0].Residencies) > 0
+	})
 
-	t.Log("A drain outlives its CRD, a restart without it, and its return.")
-	o.deleteCRDs(server.Config, "drains."+api.GroupName, "failoverdrills."+api.GroupName, "effectivepolicies."+api.GroupName, "serviceimports."+mcs.GroupName)
+	t.Log("Restrictions outlive their CRDs, a restart without them, and their return.")
+	o.deleteCRDs(server.Config, "accesspolicies."+api.GroupName, "routingpolicies."+api.GroupName,
+		"drains."+api.GroupName, "failoverdrills."+api.GroupName, "effectivepolicies."+api.GroupName, "serviceimports."+mcs.GroupName)
 	o.pods(db, 2)
 	stop()
 	o.startOperator(server.Config)
-	o.awaitMissing(f, "drains", "effectivepolicies", "failoverdrills", "serviceimports")
+	o.awaitMissing(f, "accesspolicies", "drains", "effectivepolicies", "failoverdrills", "routingpolicies", "serviceimports")
 	o.pods(db, 3)
 	installAll()
 	o.awaitMissing(f)
 	o.gone(o.drain("other"))
 	controllertest.Await(t, "the other drain to end", func() bool { return !o.drains("other") })
-	if !o.drains("maintenance") {
-		t.Fatal("the drain has ended with its CRD")
+	if !o.drains("maintenance") || !restricted() {
+		t.Fatalf("the drain holds: %t; access and residency hold: %t", o.drains("maintenance"), restricted())
 	}
 
 	t.Log("A Drain of its name takes it over.")

@@ -34,6 +34,7 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -73,6 +74,8 @@ type Controller struct {
 	slicesOf func(service string) client.ListOption
 	// uncached reads from the API server itself.
 	uncached client.Reader
+	// server says which CRDs there are; Register sets it.
+	server discovery.DiscoveryInterface
 	// pods has the pending ones; WatchEndpoints makes it.
 	pods client.Reader
 	// hostPods has the client.ObjectKey of each pod on its host's network.
@@ -117,7 +120,11 @@ func (c *Controller) Register(mgr ctrl.Manager) error {
 			return err
 		}
 	}
-	c.uncached = mgr.GetAPIReader()
+	server, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return err
+	}
+	c.uncached, c.server = mgr.GetAPIReader(), server
 	return watchingFences(mgr).Named(c.Name()).
 		For(&mcs.ServiceExport{}).
 		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(c.exportsOf)).

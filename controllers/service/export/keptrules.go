@@ -17,6 +17,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 	"github.com/causeway-mesh/causeway/controllers/service/isolation"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/decide/kept"
@@ -150,7 +151,14 @@ func (c *Controller) findLosses(ctx context.Context, namespace string) (found ke
 			return kept.Losses{}, fmt.Errorf("listing policies: %w", err)
 		}
 	}
-	return found, nil
+	if c.server == nil {
+		return found, nil
+	}
+	// A CRD that is being deleted is still listed, for seconds after its last object has gone.
+	absent, err := kinds.FindAbsent(ctx, c.server)
+	found.AccessKindGone = found.AccessKindGone || absent.Has("accesspolicies."+api.GroupName)
+	found.RoutingKindGone = found.RoutingKindGone || absent.Has("routingpolicies."+api.GroupName)
+	return found, err
 }
 
 // afterDeletion adds the next look at a service's deleted policies to a result.
