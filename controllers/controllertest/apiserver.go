@@ -67,16 +67,20 @@ func start(serviceRanges string, crds []string) (*APIServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	paths, err := find(crds)
+	options, err := installOptions(crds)
 	if err != nil {
 		return nil, err
 	}
+	token, tokenFile, err := writeTokenFile()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = os.Remove(tokenFile) }()
 	s := &APIServer{env: &envtest.Environment{
-		CRDDirectoryPaths: paths, ErrorIfCRDPathMissing: true, CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: patience},
 		BinaryAssetsDirectory: dir, ControlPlaneStartTimeout: patience, ControlPlaneStopTimeout: patience,
 	}}
 	// These two save a third of the servers' CPU time. They inherit the environment, and envtest has no other way to set it.
-	s.env.ControlPlane.GetAPIServer().Configure().Set("enable-priority-and-fairness", "false")
+	s.env.ControlPlane.GetAPIServer().Configure().Set("enable-priority-and-fairness", "false").Set("token-auth-file", tokenFile)
 	if err := os.Setenv("GOGC", cmp.Or(os.Getenv("GOGC"), "300")); err != nil {
 		return nil, err
 	}
@@ -90,7 +94,11 @@ func start(serviceRanges string, crds []string) (*APIServer, error) {
 		s.releasePorts()
 		return nil, fmt.Errorf("starting the API server: %w", err)
 	}
+	s.Config.BearerToken, s.Config.CertData, s.Config.KeyData = token, nil, nil
 	s.Config.QPS = -1 // no client-side rate limit, as in causewayctl
+	if err := s.preload(options); err != nil {
+		return nil, errors.Join(err, s.Stop())
+	}
 	if s.Client, err = s.NewClient(); err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}
@@ -104,22 +112,18 @@ func (s *APIServer) NewClient() (client.Client, error) {
 
 // Install adds CRDs to a running API server.
 func (s *APIServer) Install(crds ...string) error {
-	paths, err := find(crds)
+	options, err := installOptions(crds)
 	if err != nil {
 		return err
 	}
-	_, err = envtest.InstallCRDs(s.Config, envtest.CRDInstallOptions{Paths: paths, ErrorIfPathMissing: true, MaxTime: patience})
+	_, err = envtest.InstallCRDs(s.Config, options)
 	return err
 }
 
 // Uninstall takes CRDs away, with every object of their kinds, and waits until they are gone.
 func (s *APIServer) Uninstall(crds ...string) error {
-	paths, err := find(crds)
+	options, err := installOptions(crds)
 	if err != nil {
-		return err
-	}
-	options := envtest.CRDInstallOptions{Paths: paths, ErrorIfPathMissing: true}
-	if err := envtest.ReadCRDFiles(&options); err != nil {
 		return err
 	}
 	if err := envtest.UninstallCRDs(s.Config, options); err != nil {
@@ -151,7 +155,7 @@ func (s *APIServer) Stop() error {
 // client, runs the tests, and returns the exit code. Before `make assets`, it skips them all.
 func Run(m *testing.M, kube *client.Client) int { return RunWith(m, kube) }
 
-// RunWith is Run with the given CRDs. Those of cert-manager take a third of the time to start.
+// RunWith is Run with the given CRDs.
 func RunWith(m *testing.M, kube *client.Client, crds ...string) int {
 	testneed.RequireForPackage(testneed.Assets())
 	s, err := Start(crds...)
@@ -247,22 +251,6 @@ func assets(names ...string) (string, error) {
 		}
 	}
 	return dir, nil
-}
-
-// find looks for CRDs in the repository, then among the built parts.
-func find(crds []string) ([]string, error) {
-	var out []string
-	for _, one := range crds {
-		path := filepath.Join(root(), one)
-		if one != Causeway {
-			path = filepath.Join(root(), "bin", one)
-		}
-		if _, err := os.Stat(path); err != nil {
-			return nil, fmt.Errorf("%w: run `make assets` first", err)
-		}
-		out = append(out, path)
-	}
-	return out, nil
 }
 
 // Asset returns the path of a program that `make assets` builds: from KUBEBUILDER_ASSETS if that has it, or else from bin/.

@@ -16,10 +16,9 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -60,7 +59,7 @@ func withServer(m *testing.M) (err error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	adminKubeconfig = filepath.Join(dir, "kubeconfig")
-	if err := writeKubeconfig(adminKubeconfig, &clientcmdapi.AuthInfo{ClientCertificateData: server.Config.CertData, ClientKeyData: server.Config.KeyData}); err != nil {
+	if err := server.WriteKubeconfig(adminKubeconfig); err != nil {
 		return err
 	}
 	manager := exec.Command("../../../bin/kube-controller-manager", //nolint:gosec // built by make assets
@@ -73,14 +72,6 @@ func withServer(m *testing.M) (err error) {
 		return errors.New("tests failed")
 	}
 	return nil
-}
-
-func writeKubeconfig(path string, user *clientcmdapi.AuthInfo) error {
-	return clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters:  map[string]*clientcmdapi.Cluster{"test": {Server: server.Config.Host, CertificateAuthorityData: server.Config.CAData}},
-		AuthInfos: map[string]*clientcmdapi.AuthInfo{"test": user},
-		Contexts:  map[string]*clientcmdapi.Context{"test": {Cluster: "test", AuthInfo: "test"}}, CurrentContext: "test",
-	}, path)
 }
 
 // cluster is one test's use of the API server, which it leaves without Causeway.

@@ -15,7 +15,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -73,7 +73,9 @@ func (r *jobRunner) run(ctx context.Context, job *batchv1.Job) error {
 	if err := r.kube.SubResource("token").Create(ctx, account, token); err != nil {
 		return err
 	}
-	if err := writeKubeconfig(kubeconfig, &clientcmdapi.AuthInfo{Token: token.Status.Token}); err != nil {
+	config := server.Kubeconfig("job")
+	config.AuthInfos["job"].Token = token.Status.Token
+	if err := clientcmd.WriteToFile(config, kubeconfig); err != nil {
 		return err
 	}
 	of := thisBuild

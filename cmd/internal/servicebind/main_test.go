@@ -14,8 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/config"
@@ -57,16 +55,11 @@ func withCluster(m *testing.M) (err error) {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	c := server.Config
-	c.WarningHandler = rest.NoWarnings{} // on Endpoints, which are deprecated
+	server.Config.WarningHandler = rest.NoWarnings{} // on Endpoints, which are deprecated
 	kube, kubeconfig = server.Client, filepath.Join(dir, "kubeconfig")
 	path, err := controllertest.Asset("kube-controller-manager")
 	err = errors.Join(err, os.Setenv("KUBECACHEDIR", dir), kube.Create(context.Background(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "node"}}),
-		clientcmd.WriteToFile(clientcmdapi.Config{
-			Clusters:  map[string]*clientcmdapi.Cluster{"test": {Server: c.Host, CertificateAuthorityData: c.CAData}},
-			AuthInfos: map[string]*clientcmdapi.AuthInfo{"test": {ClientCertificateData: c.CertData, ClientKeyData: c.KeyData}},
-			Contexts:  map[string]*clientcmdapi.Context{"test": {Cluster: "test", AuthInfo: "test"}}, CurrentContext: "test",
-		}, kubeconfig))
+		server.WriteKubeconfig(kubeconfig))
 	if err != nil {
 		return err
 	}

@@ -23,8 +23,6 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -153,13 +151,8 @@ func (c *cluster) install(founder bool) (err error) {
 }
 
 func (c *cluster) startCertManager() {
-	config, kubeconfig := c.api.Config, filepath.Join(c.t.TempDir(), "kubeconfig")
-	err := clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters:  map[string]*clientcmdapi.Cluster{"c": {Server: config.Host, CertificateAuthorityData: config.CAData}},
-		AuthInfos: map[string]*clientcmdapi.AuthInfo{"c": {ClientCertificateData: config.CertData, ClientKeyData: config.KeyData}},
-		Contexts:  map[string]*clientcmdapi.Context{"c": {Cluster: "c", AuthInfo: "c"}}, CurrentContext: "c",
-	}, kubeconfig)
-	if err != nil {
+	kubeconfig := filepath.Join(c.t.TempDir(), "kubeconfig")
+	if err := c.api.WriteKubeconfig(kubeconfig); err != nil {
 		c.t.Fatal(err)
 	}
 	binary := must(controllertest.Asset("cert-manager-controller"))

@@ -12,8 +12,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
@@ -46,11 +44,7 @@ func TestCustomResources(t *testing.T) {
 func kubeconfig(t *testing.T, s *controllertest.APIServer) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "kubeconfig")
-	must(t, clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters:  map[string]*clientcmdapi.Cluster{"c": {Server: s.Config.Host, CertificateAuthorityData: s.Config.CAData}},
-		AuthInfos: map[string]*clientcmdapi.AuthInfo{"c": {ClientCertificateData: s.Config.CertData, ClientKeyData: s.Config.KeyData}},
-		Contexts:  map[string]*clientcmdapi.Context{"c": {Cluster: "c", AuthInfo: "c"}}, CurrentContext: "c",
-	}, file))
+	must(t, s.WriteKubeconfig(file))
 	return file
 }
 

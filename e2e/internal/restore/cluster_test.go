@@ -18,7 +18,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/tools/clientcmd"
-	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/yaml"
@@ -96,12 +95,9 @@ func (c *cluster) must(err error) {
 func (c *cluster) path(name string) string { return filepath.Join(c.dir, name) }
 
 func (c *cluster) writeKubeconfig(name, as string) {
-	config := c.server.Config
-	c.must(clientcmd.WriteToFile(clientcmdapi.Config{
-		Clusters:  map[string]*clientcmdapi.Cluster{"c": {Server: config.Host, CertificateAuthorityData: config.CAData}},
-		AuthInfos: map[string]*clientcmdapi.AuthInfo{"c": {ClientCertificateData: config.CertData, ClientKeyData: config.KeyData, Impersonate: as}},
-		Contexts:  map[string]*clientcmdapi.Context{c.context: {Cluster: "c", AuthInfo: "c"}}, CurrentContext: c.context,
-	}, c.path(name+".kubeconfig")))
+	config := c.server.Kubeconfig(c.context)
+	config.AuthInfos[c.context].Impersonate = as
+	c.must(clientcmd.WriteToFile(config, c.path(name+".kubeconfig")))
 }
 
 func (c *cluster) command(ctx context.Context, program string, args ...string) *exec.Cmd {
