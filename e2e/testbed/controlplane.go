@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/causeway-mesh/causeway/federation/trust/pki"
+	"github.com/causeway-mesh/causeway/internal/testcrd"
 )
 
 // heap by default keeps Go's collector busy rather than the machine's memory: several control
@@ -48,6 +49,7 @@ func (c *Cluster) startAPIServer(ctx context.Context) (err error) {
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file=" + c.path("sa.crt"), "--service-account-signing-key-file=" + c.path("sa.key"),
 		"--service-cluster-ip-range=10.96.0.0/16", "--cert-dir=" + c.path("apiserver"),
 		"--profiling=false", "--event-ttl=1h", "--default-watch-cache-size=50",
+		"--enable-priority-and-fairness=false", // it costs CPU time for every request, and no client here needs to be queued
 	}, c.heap())
 	if err != nil {
 		return err
@@ -98,6 +100,9 @@ func (c *Cluster) installCertManager(ctx context.Context) error {
 	}
 	crds, err := os.ReadFile(path)
 	if err != nil {
+		return err
+	}
+	if crds, err = testcrd.Shrink(crds); err != nil {
 		return err
 	}
 	if err := c.InstallCRDs(ctx, crds); err != nil {
