@@ -39,7 +39,7 @@ func (c *Client) dryRun(ctx context.Context, ch *chart.Chart, values Values) err
 			return fmt.Errorf("copying revision %d: %w", revision.Version, err)
 		}
 	}
-	if err := trial.upgrade(ctx, cfg, all[0], ch, Values{}.With(values)); err != nil {
+	if err := upgrade(ctx, cfg, all[0], ch, Values{}.With(values)); err != nil {
 		return fmt.Errorf("a dry run of the chart has failed; correct what it names: %w", chartError{err})
 	}
 	return nil

@@ -36,7 +36,8 @@ func (c *Client) RecordReference(ctx context.Context, f *api.MeshFederation) (st
 	}
 	changes := Values{}
 	changes.Set(RecordedReference, reference)
-	if err := c.Change(ctx, changes); err != nil {
+	// It needs no dry run: the API server has accepted the reference as a status, and the chart before.
+	if err := c.apply(ctx, current.chart, current.Values.With(changes)); err != nil {
 		return "", fmt.Errorf("recording the federation's reference: %w", err)
 	}
 	return "recorded the federation's reference in the release; if you keep its values in Git, commit " + source + " as federation.reference", nil

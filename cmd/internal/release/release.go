@@ -165,7 +165,11 @@ func (c *Client) Render(ctx context.Context, values Values) (string, error) {
 	install := action.NewInstall(quietConfiguration())
 	install.ReleaseName, install.Namespace = Name, Namespace
 	install.DryRunStrategy, install.IncludeCRDs = action.DryRunClient, true
-	if install.KubeVersion, install.APIVersions, err = c.capabilities(); err != nil {
+	server, err := discovery.NewDiscoveryClientForConfig(c.config)
+	if err != nil {
+		return "", fmt.Errorf("creating the Kubernetes client: %w", err)
+	}
+	if install.KubeVersion, install.APIVersions, err = capabilities(server); err != nil {
 		return "", err
 	}
 	rendered, err := install.RunWithContext(ctx, ch, Values{}.With(values))
@@ -175,11 +179,7 @@ func (c *Client) Render(ctx context.Context, values Values) (string, error) {
 	return rendered.(*helm.Release).Manifest, nil
 }
 
-func (c *Client) capabilities() (*chartcommon.KubeVersion, chartcommon.VersionSet, error) {
-	server, err := discovery.NewDiscoveryClientForConfig(c.config)
-	if err != nil {
-		return nil, nil, fmt.Errorf("creating the Kubernetes client: %w", err)
-	}
+func capabilities(server discovery.DiscoveryInterface) (*chartcommon.KubeVersion, chartcommon.VersionSet, error) {
 	version, err := server.ServerVersion()
 	if err != nil {
 		return nil, nil, fmt.Errorf("asking the API server for its version: %w", err)
@@ -233,11 +233,16 @@ func (c *Client) Change(ctx context.Context, changes Values) error {
 }
 
 func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) error {
-	switch current, err := c.Current(ctx); {
-	case current.OwnedByFlux():
-		return current.CheckChange(ch.AppVersion(), values)
-	case err != nil && !errors.Is(err, ErrNotInstalled):
+	owner, err := c.owner(ctx)
+	if err != nil {
 		return err
+	}
+	if owner != nil {
+		current, err := c.appliedBy(owner)
+		if err != nil {
+			return err
+		}
+		return current.CheckChange(ch.AppVersion(), values)
 	}
 	cfg, err := c.helm(Namespace)
 	if err != nil {
@@ -252,8 +257,10 @@ func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) erro
 		install.SkipCRDs, install.DisableHooks, install.DisableOpenAPIValidation = true, true, true
 		install.ServerSideApply, install.WaitStrategy = false, kube.HookOnlyStrategy
 		_, err = install.RunWithContext(ctx, ch, values)
-	case err == nil:
-		err = c.upgrade(ctx, cfg, all[0], ch, values)
+	case err != nil:
+		return err
+	default:
+		err = upgrade(ctx, cfg, all[0], ch, values)
 	}
 	if err != nil {
 		return fmt.Errorf("applying the chart: %w", chartError{err})
@@ -261,7 +268,7 @@ func (c *Client) apply(ctx context.Context, ch *chart.Chart, values Values) erro
 	return nil
 }
 
-func (c *Client) upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release, ch *chart.Chart, values Values) error {
+func upgrade(ctx context.Context, cfg *action.Configuration, last *helm.Release, ch *chart.Chart, values Values) error {
 	// Helm takes a pending revision for a lock, which a killed process never releases.
 	if last.Info.Status.IsPending() || stoppedByHook(last) {
 		last.SetStatus(common.StatusFailed, "Interrupted")
@@ -269,7 +276,11 @@ func (c *Client) upgrade(ctx context.Context, cfg *action.Configuration, last *h
 			return fmt.Errorf("closing the interrupted revision %d: %w", last.Version, err)
 		}
 	}
-	kubernetes, apis, err := c.capabilities()
+	server, err := cfg.RESTClientGetter.ToDiscoveryClient() // Helm's REST mapper shares its cache
+	if err != nil {
+		return err
+	}
+	kubernetes, apis, err := capabilities(server)
 	if err != nil {
 		return err
 	}
