@@ -172,6 +172,11 @@ func (c *cluster) reports(r report) {
 	c.report = r
 }
 
+// fromCache lets the API server answer a list without asking etcd. The answer may lag.
+func fromCache() client.ListOption {
+	return &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
+}
+
 // writeStatus ignores errors: the next round repeats it.
 func (c *cluster) writeStatus(ctx context.Context) {
 	c.mu.Lock()
@@ -182,7 +187,7 @@ func (c *cluster) writeStatus(ctx context.Context) {
 		federations api.MeshFederationList
 	)
 	if c.report.ready {
-		_, _ = c.kube.List(ctx, &deployments), c.kube.List(ctx, &sets)
+		_, _ = c.kube.List(ctx, &deployments, fromCache()), c.kube.List(ctx, &sets, fromCache())
 	}
 	_ = c.kube.List(ctx, &federations)
 	for _, d := range deployments.Items {
@@ -199,6 +204,7 @@ func (c *cluster) writeStatus(ctx context.Context) {
 	}
 	status := map[bool]metav1.ConditionStatus{true: metav1.ConditionTrue, false: metav1.ConditionFalse}
 	for _, f := range federations.Items {
+		before := f.Status.DeepCopy()
 		meta.SetStatusCondition(&f.Status.Conditions, metav1.Condition{
 			Type: api.ConditionReady, Status: status[c.report.ready], Reason: "Tested", Message: "as the test says", ObservedGeneration: f.Generation,
 		})
@@ -211,7 +217,9 @@ func (c *cluster) writeStatus(ctx context.Context) {
 			meta.SetStatusCondition(&f.Status.Conditions, metav1.Condition{Type: api.ConditionSafeToRebuild, Status: status[f.Spec.Reference != nil], Reason: "Tested"})
 		}
 		f.Status.Members, f.Status.MemberCount = c.report.members, int32(len(c.report.members)) //nolint:gosec // a few
-		_ = c.kube.Status().Update(ctx, &f)
+		if !equality.Semantic.DeepEqual(before, &f.Status) {
+			_ = c.kube.Status().Update(ctx, &f)
+		}
 	}
 }
 

@@ -90,15 +90,14 @@ func run(t *testing.T, f func(context.Context)) (stop func()) {
 	return stop
 }
 
-// repeat calls f again and again, as controllers and kubelets do.
+// repeat calls f again and again, as controllers and kubelets do. These controllers have no cache, so each call costs
+// the API server many requests.
 func repeat(ctx context.Context, f func()) {
-	tick := time.NewTicker(400 * time.Millisecond)
-	defer tick.Stop()
 	for ctx.Err() == nil {
 		f()
 		select {
 		case <-ctx.Done():
-		case <-tick.C:
+		case <-time.After(time.Second):
 		}
 	}
 }
