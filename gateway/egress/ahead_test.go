@@ -11,6 +11,7 @@ import (
 // An idempotent request follows OPEN at once, so that its answer takes
 // one round trip. The peer here accepts only when it has the request.
 func TestIdempotentRequestsGoAheadOfTheAnswerToOpen(t *testing.T) {
+	t.Parallel()
 	p := &scripted{name: "c0", deed: breaks, after: len("GET /x HTTP/1.1\r\n") + 4} // behind the header of its record
 	address, end := egressOf(t, scene{peers: []*scripted{p}, http: true})
 	defer end()
@@ -22,6 +23,7 @@ func TestIdempotentRequestsGoAheadOfTheAnswerToOpen(t *testing.T) {
 
 // Decision 9: what may have an effect waits until an endpoint has accepted.
 func TestOtherRequestsWaitForTheAnswerToOpen(t *testing.T) {
+	t.Parallel()
 	p := &scripted{name: "c0", deed: breaks}
 	address, end := egressOf(t, scene{peers: []*scripted{p}, http: true})
 	defer end()

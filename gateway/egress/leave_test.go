@@ -35,6 +35,7 @@ func TestClientsAreAskedToComeAgainElsewhere(t *testing.T) {
 }
 
 func TestDrainLetsARequestEndAndNoIdleClientHoldsItUp(t *testing.T) {
+	t.Parallel()
 	bothVersions(t, func(t *testing.T, c *http.Client) {
 		began, finish := make(chan struct{}), make(chan struct{})
 		r := newRig(t, httpRoute, nil, &far{name: "a", endpoint: says(t, "a", func(_ http.ResponseWriter, r *http.Request) {

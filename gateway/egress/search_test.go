@@ -36,6 +36,7 @@ const longDials = "dials take long"
 
 // With most of the federation lost, a client for whom the others have no room hears so.
 func TestWhoIsRefusedDoesNotWaitForTheDead(t *testing.T) {
+	t.Parallel()
 	living, dead := &far{name: "a", endpoint: mirror(t, "a")}, &far{name: "b"}
 	r := newRig(t, table.Route{Rule: longDials}, nil, living, dead)
 	dead.vanish(t, r)

@@ -89,6 +89,7 @@ func (r *rig) raw(t *testing.T, said string) string {
 }
 
 func TestAnEndpointThatHangsIsLeftAfterTheResponseTimeout(t *testing.T) {
+	t.Parallel()
 	bothVersions(t, func(t *testing.T, c *http.Client) {
 		c.Timeout = 30 * time.Second
 		r := broken(t, table.Route{AppProtocol: "http", Rule: impatient}, hang)
@@ -105,6 +106,7 @@ func TestAnEndpointThatHangsIsLeftAfterTheResponseTimeout(t *testing.T) {
 }
 
 func TestAFailureOfUnknownLengthIsRetriedUnlessItIsLong(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("x", 32<<10)
 	bothVersions(t, func(t *testing.T, c *http.Client) {
 		c.Timeout = 30 * time.Second
@@ -152,6 +154,7 @@ func TestAWriteIsRetriedOnlyInTheClusterThatHasSeenIt(t *testing.T) {
 }
 
 func TestMalformedUploadsHoldNoTargetBack(t *testing.T) {
+	t.Parallel()
 	for name, said := range map[string][2]string{
 		"a chunk without a length": {"POST /%s HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n", "zz\r\n"},
 		"less than was promised": {preface + "\x00\x00\x00\x04\x00\x00\x00\x00\x00" + // SETTINGS
@@ -177,6 +180,7 @@ func TestMalformedUploadsHoldNoTargetBack(t *testing.T) {
 }
 
 func TestTheGatewayEndsACallAtItsDeadline(t *testing.T) {
+	t.Parallel()
 	r, c := broken(t, grpcRoute, hang), browser(t, true)
 	if got := r.call(withTimeout(t, time.Minute), c, "1S"); got != "4" {
 		t.Errorf("status %q, want DeadlineExceeded", got)
