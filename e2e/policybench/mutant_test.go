@@ -1,14 +1,13 @@
 package policybench
 
 import (
-	"encoding/json"
 	"flag"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/internal/mutation"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -69,7 +68,7 @@ func TestBrokenStoresAreCaught(t *testing.T) {
 // Most mutants run only in a long suite, so every run checks that the code which they break is still there.
 func TestEveryMutantHasItsPlace(t *testing.T) {
 	for _, m := range mutants {
-		t.Run(m.name, func(t *testing.T) { m.overlay(t, t.TempDir()) })
+		t.Run(m.name, func(t *testing.T) { m.overlay(t) })
 	}
 }
 
@@ -79,7 +78,7 @@ func (m mutant) live(t *testing.T) string {
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "mutant.test")
 	pkg, args := m.test()
-	build := exec.Command("go", "test", "-c", "-overlay", m.overlay(t, dir), "-o", binary, pkg)
+	build := exec.Command("go", "test", "-c", "-overlay", m.overlay(t), "-o", binary, pkg)
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building the mutant: %v\n%s", err, text)
 	}
@@ -90,33 +89,8 @@ func (m mutant) live(t *testing.T) string {
 	return string(text)
 }
 
-// overlay writes the mutant's source, and the file that tells the compiler of it.
-func (m mutant) overlay(t *testing.T, dir string) string {
+// overlay is the file that tells the compiler of the mutant's source.
+func (m mutant) overlay(t *testing.T) string {
 	t.Helper()
-	original, err := filepath.Abs(filepath.Join("../../federation/policystore", m.file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(original)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if n := strings.Count(string(text), m.old); n != 1 {
-		t.Fatalf("%s has %d times, not once:\n%s", m.file, n, m.old)
-	}
-	edited, name := filepath.Join(dir, m.file), filepath.Join(dir, "overlay.json")
-	write(t, edited, []byte(strings.Replace(string(text), m.old, m.new, 1)))
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{original: edited}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	write(t, name, replace)
-	return name
-}
-
-func write(t *testing.T, name string, text []byte) {
-	t.Helper()
-	if err := os.WriteFile(name, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	return mutation.Overlay(t, mutation.Edit{File: filepath.Join("../../federation/policystore", m.file), Old: m.old, New: m.new})
 }

@@ -27,7 +27,7 @@ var gatewayMutants = []mutant{
 func TestBrokenGatewaysAreCaught(t *testing.T) {
 	for _, m := range gatewayMutants {
 		t.Run(m.name, func(t *testing.T) {
-			overlay, test := m.overlay(t, t.TempDir()), "TestEveryRuleHoldsForEveryCall/"+m.invariant
+			overlay, test := m.overlay(t), "TestEveryRuleHoldsForEveryCall/"+m.invariant
 			if !*allMutants {
 				return
 			}

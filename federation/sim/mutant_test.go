@@ -3,15 +3,14 @@
 package sim
 
 import (
-	"encoding/json"
 	"flag"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/causeway-mesh/causeway/internal/mutation"
 	"github.com/causeway-mesh/causeway/internal/testneed"
 )
 
@@ -181,7 +180,7 @@ func TestBrokenMergesAreCaught(t *testing.T) {
 // What a mutant breaks must still be there: the mutants are tried by hand, and late.
 func TestEveryMutantHasItsPlace(t *testing.T) {
 	for _, m := range mutants {
-		t.Run(m.name, func(t *testing.T) { m.overlay(t, t.TempDir()) })
+		t.Run(m.name, func(t *testing.T) { m.overlay(t) })
 	}
 }
 
@@ -190,7 +189,7 @@ func (m mutant) live(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	binary := filepath.Join(dir, "mutant.test")
-	build := exec.Command("go", "test", "-c", "-overlay", m.overlay(t, dir), "-o", binary, ".")
+	build := exec.Command("go", "test", "-c", "-overlay", m.overlay(t), "-o", binary, ".")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building the mutant: %v\n%s", err, text)
 	}
@@ -215,44 +214,12 @@ func (m mutant) live(t *testing.T) string {
 	return ""
 }
 
-// overlay writes the mutant's sources, and the file that tells the compiler of them.
-func (m mutant) overlay(t *testing.T, dir string) string {
+// overlay is the file that tells the compiler of the mutant's sources.
+func (m mutant) overlay(t *testing.T) string {
 	t.Helper()
-	edited := map[string]string{}
+	var edits []mutation.Edit
 	for _, e := range m.edits {
-		if _, ok := edited[e.file]; !ok {
-			text, err := os.ReadFile(e.file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			edited[e.file] = string(text)
-		}
-		if n := strings.Count(edited[e.file], e.old); n != 1 {
-			t.Fatalf("%s has %d times, not once:\n%s", e.file, n, e.old)
-		}
-		edited[e.file] = strings.Replace(edited[e.file], e.old, e.new, 1)
+		edits = append(edits, mutation.Edit{File: e.file, Old: e.old, New: e.new})
 	}
-	replace := map[string]string{}
-	for file, text := range edited {
-		original, err := filepath.Abs(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		replace[original] = filepath.Join(dir, filepath.Base(filepath.Dir(original))+"_"+filepath.Base(file))
-		write(t, replace[original], []byte(text))
-	}
-	text, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		t.Fatal(err)
-	}
-	name := filepath.Join(dir, "overlay.json")
-	write(t, name, text)
-	return name
-}
-
-func write(t *testing.T, name string, text []byte) {
-	t.Helper()
-	if err := os.WriteFile(name, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	return mutation.Overlay(t, edits...)
 }
