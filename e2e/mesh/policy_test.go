@@ -18,7 +18,7 @@ import (
 // takes it back, going back by hand, and a policy store that is lost or goes back.
 func TestPolicy(t *testing.T) {
 	besideOthers(t)
-	s := newScene(t)
+	s := newSceneWith(t, withUsualLiftDelay)
 	r := s.callRuledInEurope(t)
 	s.chapter(t, "a plan lists each shift and writes nothing", s.plans)
 	waves := s.chapter(t, "a change comes in waves and holds everywhere at the end", s.waves)
@@ -27,6 +27,7 @@ func TestPolicy(t *testing.T) {
 	s.chapter(t, "operators that restart while the store is away route and fail over", s.losesStore)
 	s.chapter(t, "a store restored from an old backup is refused until a person accepts it", s.restoresStore)
 	r.served(t)
+	s.chapter(t, "no accident lifts a restriction or opens a second copy", s.survivesAccidents)
 }
 
 // policy is checkout's in its own cluster.
