@@ -29,6 +29,7 @@ spec: {targetRefs: [{name: checkout}], regions: [us-east, us-west, eu-west], spi
 type lifeStory struct {
 	ruled   *ruledCalls
 	guarded *guardedService
+	retired retiredCopies
 	// calls go to checkout from each of the two other clusters. None after began may fail, except while the consumer has no gateways.
 	calls              map[string]*kind.Load
 	began              time.Time
@@ -50,7 +51,9 @@ func (s *lifeStory) play(t *testing.T) {
 		chapter{"ItUpgradesInPlace", s.judged(s.upgrade)},
 		chapter{"ARegionIsTakenOutForMaintenance", s.judged(s.maintain)},
 		chapter{"OneCommandSpreadsStoreAndAuthors", s.judged(s.spread)},
+		chapter{"AnOwnerRetiresItsCopies", s.retired.retire},
 		chapter{"TheOldNameFallsBackAndComesHome", fallBack},
+		chapter{"TheRulesOutliveTheirObjects", s.retired.judge},
 		chapter{"ABypassServesWhileCausewayIsStopped", s.judged(s.bypass)},
 		chapter{"TheFoundersClusterIsDeleted", s.lose},
 		chapter{"ASurvivorPromotesTheStandby", s.judged(s.promote)},
