@@ -14,6 +14,7 @@ var (
 	citedTest  = regexp.MustCompile("`((?:Test|Fuzz)[A-Z][^`]*)`")
 	listedTest = regexp.MustCompile(`(?m)^ +(Test\S+)$`)
 	testBody   = regexp.MustCompile(`(?ms)^func ((?:Test|Fuzz)\w+)\((?:[^\n]*\}$|.*?^\})`)
+	longOnly   = regexp.MustCompile("\\| Long suite only: `make ")
 	// CI does not build the files with these tags.
 	unbuilt = regexp.MustCompile(`(?m)^//go:build .*\b(bench|record|ignore)\b`)
 	// A test that skips itself unless it is given a flag or a variable.
@@ -81,8 +82,15 @@ func TestEveryGuaranteeNamesATestThatCIRuns(t *testing.T) {
 			continue
 		}
 		rows++
-		if !slices.ContainsFunc(citedTest.FindAllStringSubmatch(row, -1), func(cited []string) bool { return ci.runs(cited[1]) }) {
-			t.Errorf("CI runs no test that this row names; name one, or take one off the lists in hack/suites:\n%s", row)
+		_, part, hasPart := strings.Cut(row, "CI has a part: ")
+		if !hasPart {
+			if longOnly.MatchString(row) {
+				continue
+			}
+			part = row
+		}
+		if !slices.ContainsFunc(citedTest.FindAllStringSubmatch(part, -1), func(cited []string) bool { return ci.runs(cited[1]) }) {
+			t.Errorf("CI runs no test that this row names; name one, or say that only a long suite shows it:\n%s", row)
 		}
 	}
 	if rows == 0 {
