@@ -93,10 +93,11 @@ func (c testCase) awaitAccess(cluster, export, reason string) {
 		"--output", `jsonpath={.status.conditions[?(@.type=="federation.causeway.dev/AccessEnforced")].reason}`)
 }
 
-// awaitFrom repeats six GETs from a pod, which pass both gateways as a rule, until ok holds for each.
+// awaitFrom repeats six GETs from a pod, which pass both gateways as a rule, until ok holds for each. It outlasts the delay
+// after which a deleted policy opens a service.
 func (c testCase) awaitFrom(cluster, namespace, pod, what string, ok func(line string) bool, args ...string) {
 	c.t.Helper()
-	err := kind.Await(within(c.t, time.Minute), fmt.Sprintf("%s from %q in %s/%s of %s", what, args, namespace, pod, cluster), func(ctx context.Context) error {
+	err := kind.Await(within(c.t, 2*time.Minute), fmt.Sprintf("%s from %q in %s/%s of %s", what, args, namespace, pod, cluster), func(ctx context.Context) error {
 		lines, err := lab.Probe(ctx, cluster, namespace, pod, append([]string{"get", "-n", "6"}, args...)...)
 		for _, line := range lines {
 			if err == nil && !ok(line) {
