@@ -326,6 +326,14 @@ policy-histories: assets ## check the policy store's clients through ROUNDS= (20
 	@$(if $(shell command -v gcc),CGO_ENABLED=1 go test -race,go test) -count=1 -v -timeout 2h ./e2e/policybench -run '^Test(HistoriesKeepTheGuarantees|ARestoreThatIsAcceptedTakesNothingBack)$$' -args -out "$(CURDIR)/out/histories" -rounds $(or $(ROUNDS),20) -seed $(or $(SEED),1)
 	@$(if $(MUTANTS),go test -count=1 -v -timeout 2h ./e2e/policybench -run '^TestBrokenStoresAreCaught$$' -args -mutants)
 
+.PHONY: accidents
+accidents: assets build ## play ROUNDS= (5) sets of histories of deletions, refusals, crashes and restores, from SEED=
+	@go test -count=1 -v -timeout 2h ./e2e/mesh -run '^TestPolicy$$/^no_accident' -args -accident-seed $(or $(SEED),$$RANDOM) -accident-rounds $(or $(ROUNDS),5) -accident-histories 20
+
+.PHONY: accident-mutants
+accident-mutants: assets build ## break operators and gateways on purpose, and check that those histories catch each change; RUN= selects
+	@go test -count=1 -v -timeout 3h ./e2e/internal/accident -run '^TestBrokenOperatorsAndGatewaysAreCaught$$$(if $(RUN),/$(RUN))' -args -mutants
+
 .PHONY: siege-memory
 siege-memory: build ## overload a gateway in a memory cgroup (version 1, as root) for FOR= (10m)
 	go test -count=1 -v -timeout 24h ./e2e/siege -run InACgroup -args -confined-for $(or $(FOR),10m)
