@@ -26,6 +26,8 @@ var entries = []func(context.Context, *cluster) (Changes, error){
 	refusedPolicies,
 	renamedImages,
 	changedExports,
+	refusedAccess,
+	isolatedExports,
 }
 
 // Find lists what the upgrade will change in a cluster. It is empty once the cluster has left the latest release.
@@ -37,6 +39,10 @@ func Find(ctx context.Context, kube client.Client, from Installed) (Changes, err
 	if err != nil {
 		return nil, err
 	}
+	return c.changes(ctx)
+}
+
+func (c *cluster) changes(ctx context.Context) (Changes, error) {
 	var all Changes
 	for _, entry := range entries {
 		found, err := entry(ctx, c)

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	mcs "sigs.k8s.io/mcs-api/pkg/apis/v1beta1"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
@@ -19,6 +20,9 @@ type cluster struct {
 	installed Installed
 	// name is empty without a MeshFederation.
 	name federation.ClusterName
+	// defaultDeny says that an export without an AccessPolicy is closed.
+	defaultDeny bool
+	exports     []mcs.ServiceExport
 	// saved is the cluster's saved copy of the policy store. It is empty if the operator has saved none.
 	saved policystore.SavedCopy
 }
@@ -30,8 +34,14 @@ func readCluster(ctx context.Context, kube client.Client, from Installed) (*clus
 		return nil, fmt.Errorf("listing MeshFederations: %w", err)
 	}
 	if len(federations.Items) > 0 {
-		c.name = federation.ClusterName(federations.Items[0].Spec.Cluster.Name)
+		spec := &federations.Items[0].Spec
+		c.name, c.defaultDeny = federation.ClusterName(spec.Cluster.Name), spec.Access != nil && spec.Access.Default == api.AccessDeny
 	}
+	var exports mcs.ServiceExportList
+	if err := kube.List(ctx, &exports); err != nil && !meta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("listing ServiceExports: %w", err)
+	}
+	c.exports = exports.Items
 	data, _, err := memory.New(kube, from.namespace).Recall(ctx)
 	if err == nil && data != nil {
 		c.saved, err = policystore.ReadSavedCopy(data)

@@ -9,7 +9,12 @@ import (
 	"github.com/causeway-mesh/causeway/federation/policystore"
 )
 
-// ChangedExports lets a test bring its own saved copy of the policy store.
-func ChangedExports(ctx context.Context, kube client.Reader, name federation.ClusterName, saved policystore.SavedCopy) (Changes, error) {
-	return changedExports(ctx, &cluster{kube: kube, name: name, saved: saved})
+// FindWith is Find for a test that brings its own saved copy of the policy store.
+func FindWith(ctx context.Context, kube client.Client, name federation.ClusterName, saved policystore.SavedCopy, defaultDeny bool) (Changes, error) {
+	c, err := readCluster(ctx, kube, Installed{namespace: "default"})
+	if err != nil {
+		return nil, err
+	}
+	c.name, c.saved, c.defaultDeny = name, saved, defaultDeny
+	return c.changes(ctx)
 }

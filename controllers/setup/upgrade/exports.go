@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,12 +23,8 @@ import (
 
 // changedExports finds the exports that may begin or cease to wait for a policy, and those with an empty primary check.
 func changedExports(ctx context.Context, c *cluster) (out Changes, err error) {
-	var exports mcs.ServiceExportList
-	if err := c.kube.List(ctx, &exports); err != nil && !meta.IsNoMatchError(err) {
-		return nil, fmt.Errorf("listing ServiceExports: %w", err)
-	}
-	for i := range exports.Items {
-		export := &exports.Items[i]
+	for i := range c.exports {
+		export := &c.exports[i]
 		changes, err := changedCopy(ctx, c, export)
 		if err != nil {
 			return nil, fmt.Errorf("looking for signs of data behind the ServiceExport %s: %w", client.ObjectKeyFromObject(export), err)
@@ -83,22 +78,28 @@ func changedCopy(ctx context.Context, c *cluster, export *mcs.ServiceExport) (Ch
 
 // findStorage looks at an export as the operator will.
 func findStorage(ctx context.Context, kube client.Reader, export *mcs.ServiceExport) (storage.Finding, error) {
-	var service corev1.Service
-	if err := kube.Get(ctx, client.ObjectKeyFromObject(export), &service); err != nil {
-		return storage.Finding{}, client.IgnoreNotFound(err)
-	}
-	source, err := boundservice.SourceName(ctx, kube, &service, export.Annotations)
-	if err != nil {
+	behind, _, err := readBackends(ctx, kube, export)
+	if err != nil || behind.Service == nil {
 		return storage.Finding{}, err
 	}
-	var list discoveryv1.EndpointSliceList
-	if len(validation.IsDNS1123Label(source)) == 0 { // the annotation may name no Service
-		if err := kube.List(ctx, &list, client.InNamespace(export.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: source}); err != nil {
-			return storage.Finding{}, err
-		}
+	return storage.Find(ctx, kube, behind, storage.Finding{})
+}
+
+// readBackends reads an export's Service and endpoints. source names the Service that has those endpoints. What is missing stays zero.
+func readBackends(ctx context.Context, kube client.Reader, export *mcs.ServiceExport) (behind storage.Export, source string, err error) {
+	var service corev1.Service
+	if err := kube.Get(ctx, client.ObjectKeyFromObject(export), &service); err != nil {
+		return behind, "", client.IgnoreNotFound(err)
 	}
-	own := slices.DeleteFunc(list.Items, func(s discoveryv1.EndpointSlice) bool { return s.Labels[discoveryv1.LabelManagedBy] == api.ManagedBy })
-	return storage.Find(ctx, kube, storage.Export{Annotations: export.Annotations, Service: &service, Slices: own}, storage.Finding{})
+	behind = storage.Export{Annotations: export.Annotations, Service: &service}
+	source, err = boundservice.SourceName(ctx, kube, &service, export.Annotations)
+	if err != nil || len(validation.IsDNS1123Label(source)) > 0 { // the annotation may name no Service
+		return behind, "", err
+	}
+	var list discoveryv1.EndpointSliceList
+	err = kube.List(ctx, &list, client.InNamespace(export.Namespace), client.MatchingLabels{discoveryv1.LabelServiceName: source})
+	behind.Slices = slices.DeleteFunc(list.Items, func(s discoveryv1.EndpointSlice) bool { return s.Labels[discoveryv1.LabelManagedBy] == api.ManagedBy })
+	return behind, source, err
 }
 
 // sameOrder is a policy that names a service, and orders its clusters as they are ordered without that policy.

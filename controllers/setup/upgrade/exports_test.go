@@ -21,9 +21,10 @@ import (
 
 // exportedTwice is a service with one pod in us-west, and an older export in us-east. Both were found to have no data.
 type exportedTwice struct {
-	t       *testing.T
-	service federation.ServiceName
-	saved   policystore.SavedCopy
+	t           *testing.T
+	service     federation.ServiceName
+	saved       policystore.SavedCopy
+	defaultDeny bool
 }
 
 func exportTwice(t *testing.T, annotations map[string]string, volume corev1.VolumeSource) *exportedTwice {
@@ -40,7 +41,7 @@ func exportTwice(t *testing.T, annotations map[string]string, volume corev1.Volu
 		Endpoints: []discoveryv1.Endpoint{{Addresses: []string{"10.0.0.1"}, TargetRef: &corev1.ObjectReference{Kind: "Pod", Name: "db-0"}}},
 	})
 	t.Cleanup(func() { _ = kube.Delete(context.Background(), export) })
-	return &exportedTwice{t, name, policystore.SavedCopy{Exports: map[federation.ServiceName][]federation.Export{name: {
+	return &exportedTwice{t: t, service: name, saved: policystore.SavedCopy{Exports: map[federation.ServiceName][]federation.Export{name: {
 		{Cluster: "us-east", Properties: &federation.ServiceProperties{Storage: federation.StorageNone}},
 		{Cluster: "us-west", Properties: &federation.ServiceProperties{Storage: federation.StorageNone}},
 	}}}}
@@ -49,7 +50,7 @@ func exportTwice(t *testing.T, annotations map[string]string, volume corev1.Volu
 // listed checks that the service has one entry that says this, or none if says is empty. It returns the entry's manifest.
 func (e *exportedTwice) listed(says string) (keep api.RoutingPolicy) {
 	e.t.Helper()
-	changes, err := upgrade.ChangedExports(e.t.Context(), kube, "us-west", e.saved)
+	changes, err := upgrade.FindWith(e.t.Context(), kube, "us-west", e.saved, e.defaultDeny)
 	changes = slices.DeleteFunc(changes, func(c upgrade.Change) bool { return c.Object != "ServiceExport "+e.service.String() })
 	if err != nil || len(changes) != min(len(says), 1) || !strings.Contains(changes.String(), says) {
 		e.t.Fatalf("want %q, got %v\n%s", says, err, changes)
@@ -92,7 +93,6 @@ func TestAnExportThatMayWaitIsListedUntilItsManifestIsApplied(t *testing.T) {
 }
 
 func TestAnExportWithoutASignOfDataIsListedOnlyIfItChanges(t *testing.T) {
-	scratch := corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}
 	e := exportTwice(t, nil, scratch)
 	e.listed("")
 	exports := e.saved.Exports[e.service]
