@@ -120,15 +120,14 @@ func staysIsolated(ctx context.Context, kube client.Reader, export *mcs.ServiceE
 	return len(found.Policies) > 0 || found.Uncertain, err
 }
 
-// openAndYounger names the clusters that exported a service after this one, and have no rules for it. It names none if an
-// AccessPolicy in any exporting cluster names the callers.
+// openAndYounger names the other exporters of a service that have no rules for it. It names none unless this cluster has the
+// oldest export, which alone shares its isolation, or if an AccessPolicy in any exporting cluster names the callers.
 func openAndYounger(c *cluster, service federation.ServiceName) (names []string) {
 	all := c.saved.Exports[service]
-	at := slices.IndexFunc(all, func(e federation.Export) bool { return e.Cluster == c.name })
-	if at < 0 || slices.ContainsFunc(all, func(e federation.Export) bool { return e.Audience.SharesRules() }) {
+	if len(all) == 0 || all[0].Cluster != c.name || slices.ContainsFunc(all, func(e federation.Export) bool { return e.Audience.SharesRules() }) {
 		return nil
 	}
-	for _, e := range all[at+1:] {
+	for _, e := range all[1:] {
 		if a := e.Audience; a == nil || !a.Restricted && len(a.RulesOf) == 0 {
 			names = append(names, string(e.Cluster))
 		}

@@ -100,10 +100,12 @@ var scratch = corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}
 func TestAnIsolatedExportIsListedIfItWillCloseAYoungerOne(t *testing.T) {
 	e := exportTwice(t, nil, scratch)
 	e.isolate(9090)
-	e.listed("")
-
 	exports := e.saved.Exports[e.service]
+	e.saved.Exports[e.service] = append(slices.Clone(exports), federation.Export{Cluster: "eu-west"})
+	e.listed("") // it is not the oldest
+
 	slices.Reverse(exports)
+	e.saved.Exports[e.service] = exports
 	if keep := e.listed("younger exports in us-east"); keep.Name != "" {
 		t.Errorf("the list has the manifest %s, which is not for this cluster", keep.Name)
 	}
