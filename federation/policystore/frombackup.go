@@ -56,7 +56,7 @@ func pausedVersion(old *savedPolicy, all []savedPolicy) federation.Policy {
 	if _, kept := p.ID.KeptFence(); kept || p.Heir != "" { // no object, and so no generations
 		return p
 	}
-	p.Generation = old.Observed + 1
+	p.Generation, p.Observed = old.Observed+1, old.Observed+1
 	return succeed(p, old.Policy, old.record)
 }
 

@@ -1,6 +1,7 @@
 package policystore
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -13,7 +14,7 @@ import (
 // beginning of its own history: rollout.InForce reads it so. The versions that record
 // speaks of, nil if there is none, are kept longest.
 func succeed(p, old federation.Policy, record *federation.Rollout) federation.Policy {
-	p.Observed = max(p.Observed, p.Generation)
+	p.Observed = cmp.Or(p.Observed, p.Generation)
 	p.Generation = nextGeneration(p, old)
 	switch back, undone := undone(old); {
 	case old.Order == 0:

@@ -39,3 +39,13 @@ func TestAnEditWithoutANewGenerationIsRolledOutInWaves(t *testing.T) {
 		wantInForce("in the end", "last", next)
 	}
 }
+
+// The operator publishes the stored version again if a rollout is held or undone while the object's next spec is refused.
+func TestAVersionThatRunsAheadOfItsObjectDoesNotPassForTheNextSpec(t *testing.T) {
+	stored := federation.Policy{Order: 1, Observed: 2, PolicyVersion: asks(3, "us")}
+	held := stored
+	held.Hold = true
+	if got := succeed(held, stored, nil); got.Observed != 2 || got.Generation != 3 {
+		t.Errorf("version %d has observed generation %d, want 3 and 2", got.Generation, got.Observed)
+	}
+}
