@@ -317,7 +317,7 @@ func TestAPlannedPromotionWaitsForCallersFromBeforeTheBinding(t *testing.T) {
 }
 
 func TestAPlannedPromotionDoesNotLeaveClientsAtAnUnboundService(t *testing.T) {
-	w := fenced(t, counted)
+	w := fenced(t, counted+", residency: {deniedRegions: [eu-west]}")
 	w.East.Unbound.Store(true)
 	w.West.Unbound.Store(true)
 	for _, c := range []*authortest.Cluster{w.East, w.West} {
@@ -325,6 +325,12 @@ func TestAPlannedPromotionDoesNotLeaveClientsAtAnUnboundService(t *testing.T) {
 	}
 	w.refuses(w.Europe, promote.Request{To: "us-west", SkipDial: true}, "--always")
 	w.AwaitServing(w.East)
+
+	t.Log("A promotion that is refused for another cause takes the flag back with it.")
+	w.refuses(w.Europe, promote.Request{To: "eu-west", AllowUnbound: true}, "does not let eu-west serve")
+	if left, is := w.Europe.Policy().Annotations[api.AnnotationAllowUnbound]; is {
+		t.Errorf("promotion %s may still leave an unbound Service", left)
+	}
 	w.promote(w.Europe, promote.Request{To: "us-west", AllowUnbound: true})
 
 	t.Log("The flag holds for one promotion.")

@@ -119,6 +119,9 @@ func (p *promotion) insist(ctx context.Context, policy *api.RoutingPolicy, v exp
 			if ours(policy.Spec.Active) {
 				*policy.Spec.Active = before
 				delete(policy.Annotations, api.AnnotationPromoted)
+				if policy.Annotations[api.AnnotationAllowUnbound] != "true" { // the next promotion gets the same number
+					delete(policy.Annotations, api.AnnotationAllowUnbound)
+				}
 			}
 			return nil
 		})
