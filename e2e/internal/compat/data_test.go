@@ -70,9 +70,12 @@ func recordings(data string) []recording {
 	case "a6c3fe8": // it has no shared access rule, kept label, standby, reset, check of a database or Strict cookie
 		all[0].kinds = nearData()
 		all = append(all, declared)
+	case "9a3a501": // it has no copy of a residency rule
+		all[0].kinds, all[4].kinds = strictData(), promotedRoutedData()
+		all = append(all, declared, recording{filepath.Join(data, "shared"), sharedData(keptLabels())})
 	default:
 		all[0].kinds, all[4].kinds = strictData(), promotedRoutedData()
-		all = append(all, declared, recording{filepath.Join(data, "shared"), sharedData()})
+		all = append(all, declared, recording{filepath.Join(data, "shared"), sharedData(keptCopy())})
 	}
 	return all
 }

@@ -36,17 +36,28 @@ func promotedRoutedData() []stored {
 	return append(bypassedRoutedData(), stored{"marks", openMarks, []string{".Policies[shop/checkout].Promoted=2=us-west"}})
 }
 
-// sharedData is what e2e/mesh/record_shared_test.go records.
-func sharedData() []stored {
+// keptLabels is how release 0.10.0 keeps a residency rule whose labelled export has gone.
+func keptLabels() []string {
+	const at = ".Exports[shop/personal][0].KeptLabels[0]"
+	return []string{at + ".Cluster=us-east", at + ".Order=?", at + ".Labels[data]=personal"}
+}
+
+// keptCopy is how later releases keep it.
+func keptCopy() []string {
+	const at = ".SharedAccess[shop/personal]*.Residencies[0]"
+	return []string{at + ".Source.Name=personal-data", at + ".Labelled=us-east", at + ".LabelledOrder=?", at + ".Labels[data]=personal"}
+}
+
+// sharedData is what e2e/mesh/record_shared_test.go records. keptByLabels is keptLabels or keptCopy.
+func sharedData(keptByLabels []string) []stored {
 	const ledger, primary = ".SharedAccess[shop/ledger]", ".Exports[shop/primary]*"
-	state := slices.Concat(checksAt(".Exports[shop/", "][0].Properties.Check"), []string{
+	state := slices.Concat(checksAt(".Exports[shop/", "][0].Properties.Check"), keptByLabels, []string{
 		ledger + "[0].Policies[0].Allow[0].Callers[0].ServiceAccount=web", ledger + "[0].Policies[0].Allow[1].Regions[0]=us-east", ledger + "[0].Policies[0].CallerHeader=true",
 		ledger + "[1].Kept[0].Owners[0]=us-east", ledger + "[1].Kept[0].Policies[0].Name=ledger",
 		".SharedAccess[shop/lifted][0].Lifted=true", ".SharedAccess[shop/oversized][0].TooLarge=true", ".SharedAccess[shop/oversized][1].Kept[0].Owners[0]=eu-west",
 		".Exports[shop/ledger][0].Audience.Shares=true", ".Exports[shop/ledger][1].Audience.RulesOf[0]=us-east", ".Exports[shop/isolated][0].Audience.Isolated=true",
 
-		".Exports[shop/personal][0].Cluster=us-west", ".Exports[shop/personal][0].KeptLabels[0].Cluster=us-east",
-		".Exports[shop/personal][0].KeptLabels[0].Order=?", ".Exports[shop/personal][0].KeptLabels[0].Labels[data]=personal",
+		".Exports[shop/personal][0].Cluster=us-west",
 
 		".Exports[shop/volume][0].Properties.Storage=Claims", ".Exports[shop/volume][0].Properties.Standby=false",
 		".Exports[shop/volume][1].Properties.Storage=Claims", ".Exports[shop/volume][1].Properties.Standby=true", ".Exports[shop/ledger][1].Properties.Storage=None",
