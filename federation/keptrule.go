@@ -34,6 +34,8 @@ type ResidencyCopy struct {
 	Source    PolicyID
 	Order     uint64
 	Residency Residency
+	// Generation is that of the refused spec if Source is an UnacceptedOf, and 0 otherwise.
+	Generation int64 `json:",omitempty"`
 	// Labels are the policy's selector, if it has one. Labelled is the cluster whose export had those labels,
 	// and LabelledOrder is that export's Order.
 	Labels        map[string]string

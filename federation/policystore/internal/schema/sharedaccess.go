@@ -38,6 +38,7 @@ type residencyCopyValue struct {
 	Order     uint64                 `json:"order"`
 	// Residency is a residencyValue, read as that of a policy.
 	Residency     json.RawMessage        `json:"residency"`
+	Generation    int64                  `json:"generation,omitempty"`
 	Labels        map[string]string      `json:"labels,omitempty"`
 	Labelled      federation.ClusterName `json:"labelled,omitempty"`
 	LabelledOrder uint64                 `json:"labelledOrder,omitempty"`
@@ -58,7 +59,7 @@ func EncodeSharedAccess(s access.Shared, old []byte) ([]byte, error) {
 		c := &s.Residencies[i]
 		v.Residencies = append(v.Residencies, residencyCopyValue{
 			Origin: c.Source.Origin, Namespace: c.Source.Namespace, Name: c.Source.Name, Order: c.Order, Residency: residencyToValue(c.Residency),
-			Labels: c.Labels, Labelled: c.Labelled, LabelledOrder: c.LabelledOrder, Restored: c.Restored, Retired: c.Retired,
+			Generation: c.Generation, Labels: c.Labels, Labelled: c.Labelled, LabelledOrder: c.LabelledOrder, Restored: c.Restored, Retired: c.Retired,
 		})
 	}
 	return encodeValue(v, old)
@@ -89,7 +90,7 @@ func DecodeSharedAccess(at Ref, data []byte) (access.Shared, error) {
 		}
 		s.Residencies = append(s.Residencies, federation.ResidencyCopy{
 			Source: federation.PolicyID{Origin: c.Origin, Namespace: c.Namespace, Name: c.Name}, Order: c.Order, Residency: readResidency(c.Residency),
-			Labels: c.Labels, Labelled: c.Labelled, LabelledOrder: c.LabelledOrder, Restored: c.Restored, Retired: c.Retired,
+			Generation: c.Generation, Labels: c.Labels, Labelled: c.Labelled, LabelledOrder: c.LabelledOrder, Restored: c.Restored, Retired: c.Retired,
 		})
 	}
 	return s, nil
