@@ -65,6 +65,7 @@ type Controller struct {
 	overlaps standing.Memo[*routing.Overlaps]
 	// deafStandbys counts the promotions that a dial has refused, so that the next attempt dials again.
 	deafStandbys atomic.Uint64
+	sweeps
 }
 
 // NewController returns a controller that Register starts.
@@ -118,6 +119,7 @@ func (c *Controller) kind() publish.Kind[*api.RoutingPolicy] {
 		},
 		Stored: storedKeys,
 		Remove: func(ctx context.Context, view *reconcile.View, key types.NamespacedName) error {
+			c.noteSwept(view, idOf(view, key)) // before any view shows that the policy has gone
 			return c.remove(ctx, view, idOf(view, key))
 		},
 	}
@@ -129,7 +131,11 @@ func (c *Controller) withdraw(ctx context.Context, view *reconcile.View, policy 
 	if policy.Status.Order == 0 && published(view, id) == nil && published(view, federation.UnacceptedOf(id)) == nil {
 		return nil
 	}
-	return c.remove(ctx, view, id)
+	err := c.remove(ctx, view, id)
+	if err == nil {
+		c.noteWithdrawn(view, id)
+	}
+	return err
 }
 
 // storedKeys lists this cluster's policies in the store. Its defaults are left out: they belong
