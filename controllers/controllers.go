@@ -106,6 +106,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 	store := builtinstore.New(healer.Client(), healer, d.Engine, d.Namespace, d.DialStore)
 	dns := cmp.Or(d.dns, dnswatch.New(nil, d.Namespace, nil))
 	charters := charter.NewController(mgr.GetClient(), d.Engine, store)
+	policies := policy.NewController(mgr.GetClient(), recorder, d.Engine)
 	return []Controller{
 		healer,
 		store,
@@ -117,14 +118,14 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 			DNS: dns.Condition, Members: charters.Members, Dialer: d.DialPeer,
 		}),
 		rotation.NewController(rotation.Deps{Client: healer.Client(), Reader: healer, Events: recorder, Engine: d.Engine, Store: store, Namespace: d.Namespace, Elected: elected}),
-		export.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.endpoints).WithLiftDelay(d.LiftDelay),
+		export.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.endpoints).WithLiftDelay(d.LiftDelay).WithSwept(policies.Swept),
 		serviceimport.NewController(mgr.GetClient(), recorder, d.Engine, elected, d.TenantLabels),
 		deadgateway.NewController(mgr.GetClient(), d.Engine),
 		binding.NewController(mgr.GetClient(), recorder, d.Namespace, d.TenantLabels),
 		gatewayneed.NewController(mgr.GetClient(), d.Engine),
 		accesspolicy.NewController(recorder, d.Engine),
 		httproute.NewController(recorder, d.Engine),
-		policy.NewController(mgr.GetClient(), recorder, d.Engine),
+		policies,
 		drain.NewController(mgr.GetClient(), recorder, d.Engine),
 		&holds.Keeper{Client: healer.Client(), Reader: healer, Engine: d.Engine, Namespace: d.Namespace},
 		effectivepolicy.NewController(mgr.GetClient(), d.Engine, d.Namespace, d.TenantLabels),

@@ -143,6 +143,11 @@ func (v *View) LocalRestrictions(service federation.ServiceName) kept.Local {
 	a := &v.Access
 	local := kept.Local{Cluster: a.self, Access: a.enforced(service), AccessUnread: a.Pending, AccessKindGone: a.Unreadable != ""}
 	_, local.Forbidden = federation.RefuseExport(v.ExportRules, a.self, service.Namespace)
+	for _, p := range a.byNamespace()[service.Namespace] {
+		if p.Audit || !p.Selects(service.Name) {
+			local.OtherAccess = append(local.OtherAccess, p.Name)
+		}
+	}
 	for _, p := range v.Policies {
 		if p.Holds && p.Version.Residency.Asks() && (p.ID.Namespace == service.Namespace || p.Version.Scope == federation.ScopeFederation) {
 			local.Routing = append(local.Routing, p.InForce())
@@ -151,9 +156,9 @@ func (v *View) LocalRestrictions(service federation.ServiceName) kept.Local {
 	return local
 }
 
-// Deleted is kept.Service.Deleted.
-func (a *Access) Deleted(service federation.ServiceName, local *kept.Local) string {
-	return a.service(service).Deleted(local)
+// Stored returns what the store has about the restrictions of a service.
+func (a *Access) Stored(service federation.ServiceName) *kept.Service {
+	return a.service(service)
 }
 
 // ToShare returns what this cluster has to tell the others about a service, and whether the store has something else.

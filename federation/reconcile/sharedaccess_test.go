@@ -117,3 +117,13 @@ func TestAKeptResidencyReachesTheTableUntilItIsRevoked(t *testing.T) {
 		st.SharedAccess = nil
 	}
 }
+
+func TestAPolicyInModeAuditIsNotTakenForADeletedOne(t *testing.T) {
+	var view View
+	view.Access.policies = &AccessPolicies{ByNamespace: map[string][]AccessPolicy{checkout.Namespace: {
+		{Name: "audit", Audit: true}, {Name: "enforced"}, {Name: "other", Services: []string{"other"}},
+	}}}
+	if got := view.LocalRestrictions(checkout).OtherAccess; !slices.Equal(got, []string{"audit", "other"}) {
+		t.Errorf("the other policies are %v", got)
+	}
+}

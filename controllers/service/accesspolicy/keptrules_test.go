@@ -36,16 +36,17 @@ func (r *retirement) must(err error) {
 	}
 }
 
-// begin exports the service in both clusters.
+// begin exports the service in us-east, and then in the standby.
 func (r *retirement) begin(annotations map[string]string, more ...client.Object) {
-	_, err := r.standby.SetExport(r.t.Context(), federation.Export{Cluster: "us-west", Service: r.name, Ports: []federation.ExportedPort{{Port: 80, Protocol: federation.TCP}}})
-	r.must(err)
 	export := &mcs.ServiceExport{ObjectMeta: r.meta()}
 	export.Annotations = annotations
 	service := &corev1.Service{ObjectMeta: r.meta(), Spec: corev1.ServiceSpec{Selector: map[string]string{"app": "db"}, Ports: []corev1.ServicePort{{Port: 80}}}}
 	for _, o := range append(more, service, export) {
 		controllertest.Create(r.t, r.kube, o)
 	}
+	r.awaitExports(1)
+	_, err := r.standby.SetExport(r.t.Context(), federation.Export{Cluster: "us-west", Service: r.name, Ports: []federation.ExportedPort{{Port: 80, Protocol: federation.TCP}}})
+	r.must(err)
 	r.awaitExports(2)
 	controllertest.Await(r.t, "the restriction to reach the standby", r.restricted)
 }
@@ -131,11 +132,6 @@ func (s *scene) restrictionsOutliveTheirObjects() {
 			r.awaitDecision()
 			r.isKept("Residency.db")
 		},
-		"a NetworkPolicy closes the export": func(r *retirement) {
-			r.begin(nil, &networkingv1.NetworkPolicy{ObjectMeta: r.meta()})
-			r.unexport()
-			r.isKept("Access.db")
-		},
 	} {
 		s.t.Run(name, func(t *testing.T) {
 			own := *s
@@ -143,4 +139,12 @@ func (s *scene) restrictionsOutliveTheirObjects() {
 			story(&retirement{scene: &own, standby: standby, name: federation.ServiceName{Namespace: controllertest.Namespace(t, s.kube, "bank"), Name: "db"}})
 		})
 	}
+
+	s.t.Log("A NetworkPolicy closes the export. After a restart, the isolation counts as one that has lasted.")
+	r := &retirement{scene: s, standby: standby, name: federation.ServiceName{Namespace: controllertest.Namespace(s.t, s.kube, "bank"), Name: "db"}}
+	r.begin(nil, &networkingv1.NetworkPolicy{ObjectMeta: r.meta()})
+	s.restart()
+	r.unexport()
+	r.awaitDecision()
+	r.isKept("Access.db")
 }

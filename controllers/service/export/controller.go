@@ -90,6 +90,8 @@ type Controller struct {
 	// deletions has the deletion of each service that waits for one. liftDelay is how long; 0 is the default.
 	deletions sync.Map
 	liftDelay time.Duration
+	// swept may be nil; see WithSwept.
+	swept func(namespace string) []uint64
 	// watched is true once WatchEndpoints tells the engine the endpoints. Until then Reconcile does.
 	watched bool
 }

@@ -49,11 +49,15 @@ func (c *Controller) WithLiftDelay(delay time.Duration) *Controller {
 	return c
 }
 
+// WithSwept sets the function that returns kept.Local.Swept for a namespace.
+func (c *Controller) WithSwept(swept func(namespace string) []uint64) *Controller {
+	c.swept = swept
+	return c
+}
+
 // deletion is a wait for what else goes with the deleted policies of a service.
 type deletion struct {
-	// policies is what kept.Service.Deleted has returned since the time since.
-	policies string
-	since    time.Time
+	memory kept.Memory
 	// due is when the service has to be looked at again; zero if no time changes anything.
 	due time.Time
 }
@@ -75,11 +79,15 @@ func (c *Controller) shareRestrictions(ctx context.Context, view *reconcile.View
 	if export != nil {
 		local.Export = string(export.UID)
 	}
-	if view.Access.Unreadable != "" && view.Access.Deleted(name, &local) != "" { // unless their CRD has gone, the policies may still be there
+	if c.swept != nil {
+		local.Swept = c.swept(name.Namespace)
+	}
+	service := view.Access.Stored(name)
+	if view.Access.Unreadable != "" && service.Deleted(&local) != "" { // unless their CRD has gone, the policies may still be there
 		losses, _ := c.findLosses(ctx, name.Namespace)
 		local.AccessUnread = local.AccessUnread || !losses.AccessKindGone
 	}
-	c.awaitDeletion(ctx, name, view.Access.Deleted(name, &local), &local)
+	c.awaitDeletion(ctx, service, &local)
 	next, changed := view.Access.ToShare(name, &local)
 	switch {
 	case !changed:
@@ -105,32 +113,32 @@ func isolationOf(pods *isolation.Finding) kept.Isolation {
 }
 
 // awaitDeletion tells local how long some policies have been missing, and what else has gone. While that is unknown, no time has passed.
-func (c *Controller) awaitDeletion(ctx context.Context, name federation.ServiceName, policies string, local *kept.Local) {
-	if policies == "" {
-		c.deletions.Delete(name)
-		return
+func (c *Controller) awaitDeletion(ctx context.Context, service *kept.Service, local *kept.Local) {
+	var err error
+	if service.NeedsLosses(local) {
+		var losses kept.Losses
+		losses, err = c.findLosses(ctx, service.Name.Namespace)
+		losses.AccessKindGone = losses.AccessKindGone || local.AccessKindGone
+		local.Losses = losses
 	}
-	stored, _ := c.deletions.Load(name)
-	wait, _ := stored.(deletion)
+	stored, _ := c.deletions.Load(service.Name)
+	was, _ := stored.(deletion)
 	now := c.now()
-	if wait.policies != policies {
-		wait = deletion{policies: policies, since: now}
-	}
-	losses, err := c.findLosses(ctx, name.Namespace)
-	local.NamespaceGone, local.RoutingKindGone = losses.NamespaceGone, losses.RoutingKindGone
-	local.AccessKindGone, local.Waited = local.AccessKindGone || losses.AccessKindGone, now.Sub(wait.since)
+	wait := deletion{memory: service.Remember(was.memory, local, now)}
 	switch {
+	case wait.memory.Empty():
+		c.deletions.Delete(service.Name)
+		return
+	case wait.memory.Deleted == "":
 	case err != nil:
-		log.FromContext(ctx).Error(err, "the rules of deleted policies stay in force", "policies", policies)
+		log.FromContext(ctx).Error(err, "the rules of deleted policies stay in force", "policies", wait.memory.Deleted)
 		local.Waited, wait.due = 0, now.Add(finalizer.Retry)
 	case local.Waited < kept.MinDelay:
-		wait.due = wait.since.Add(kept.MinDelay)
+		wait.due = wait.memory.Since.Add(kept.MinDelay)
 	case local.Waited < local.Delay:
-		wait.due = wait.since.Add(local.Delay)
-	default:
-		wait.due = time.Time{}
+		wait.due = wait.memory.Since.Add(local.Delay)
 	}
-	c.deletions.Store(name, wait)
+	c.deletions.Store(service.Name, wait)
 }
 
 // findLosses asks the API server itself, because a cache may show a deleted policy before its terminating namespace.

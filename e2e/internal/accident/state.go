@@ -120,6 +120,10 @@ func (s State) Allows(a Act, phase Phase) bool {
 	othersExport := s.Exports&^only(c) != 0
 	unrestricted := s.Refused == 0 && s.denied == [carriers]Cluster{}
 	promotable := s.fenced && !s.promoted && owns && authors && s.Exports.Has(Standby) && unrestricted
+	// Whether an isolation outlives its export depends on how long it has lasted, which the model does not know.
+	if (a.Op == Unexport || a.Op == DeleteNamespace) && c == Owner && owns && s.isolated && !s.hasAccessPolicy {
+		return false
+	}
 
 	switch a.Op {
 	case Export:

@@ -130,24 +130,49 @@ func group(rules []accessRule, chosen func(*accessRule) bool) (out []access.Inhe
 
 // isolates says whether a cluster's word has to be its isolation. Policies that it has deleted go first: they may go with
 // the namespace, and must then stay for the other exporters.
-func isolates(l *Local, was *access.Shared) bool {
+func (s *Service) isolates(l *Local, was *access.Shared) bool {
 	if l.Isolation == IsolationUnknown {
 		return l.Export != "" && IsIsolation(was.Policies) && !was.Lifting && !was.Retired
 	}
-	return l.Isolation == Isolated && (!was.Owns() || IsIsolation(was.Policies))
+	return l.Isolation == Isolated && (IsIsolation(was.Policies) || !was.Owns() && s.mayIsolate(l))
+}
+
+// mayIsolate says whether a cluster's isolation may begin to close the other exports. A new standby must not close the
+// export that serves, and a terminating namespace loses its NetworkPolicies in any order.
+func (s *Service) mayIsolate(l *Local) bool {
+	own := s.export(l.Cluster)
+	return !l.NamespaceGone && !slices.ContainsFunc(s.Exports, func(e federation.Export) bool { return own == nil || e.Order < own.Order })
+}
+
+// withoutEdited returns the policies of a cluster's word, but those that still exist and no longer restrict the service.
+func withoutEdited(l *Local, was *access.Shared) []access.Policy {
+	if was.Retired || l.Export != "" && was.Export != "" && l.Export != was.Export { // the names may be those of new objects
+		return was.Policies
+	}
+	return slices.DeleteFunc(slices.Clone(was.Policies), func(p access.Policy) bool { return slices.Contains(l.OtherAccess, p.Name) })
+}
+
+// beginsIsolation says whether a cluster is about to state an isolation.
+func (s *Service) beginsIsolation(l *Local) bool {
+	was := s.SharedBy(l.Cluster)
+	return !l.AccessUnread && len(l.Access) == 0 && !was.Owns() && s.isolates(l, was)
+}
+
+func hasPolicy(policies []access.Policy, name string) bool {
+	return slices.ContainsFunc(policies, func(p access.Policy) bool { return p.Name == name })
 }
 
 // deletedAccess names the policies in a cluster's word that it no longer has.
 func (s *Service) deletedAccess(l *Local) (names []string) {
 	was := s.SharedBy(l.Cluster)
-	if l.AccessUnread || was.Retired || len(l.Access) == 0 && isolates(l, was) {
+	if l.AccessUnread || was.Retired || len(l.Access) == 0 && s.isolates(l, was) {
 		return nil
 	}
 	if was.TooLarge && len(l.Access) == 0 {
 		return []string{"*"}
 	}
-	for _, p := range was.Policies {
-		if !slices.ContainsFunc(l.Access, func(o access.Policy) bool { return o.Name == p.Name }) {
+	for _, p := range withoutEdited(l, was) {
+		if !hasPolicy(l.Access, p.Name) {
 			names = append(names, p.Name)
 		}
 	}
@@ -167,7 +192,7 @@ func (s *Service) nextAccess(l *Local, was, next *access.Shared) {
 		return
 	case len(l.Access) > 0:
 		return
-	case isolates(l, was):
+	case s.isolates(l, was):
 		s.state(l, was, next, []access.Policy{{Name: isolationPolicy}})
 	case was.Owns():
 		s.afterDeletion(l, was, next)
@@ -191,7 +216,12 @@ func ownPolicies(l *Local, was *access.Shared) []access.Policy {
 	if !l.NamespaceGone || IsIsolation(was.Policies) {
 		return l.Access
 	}
-	all := slices.Concat(l.Access, was.Policies)
+	return merged(l.Access, withoutEdited(l, was))
+}
+
+// merged returns the policies of two lists by name. If both have a name, the first list counts.
+func merged(first, second []access.Policy) []access.Policy {
+	all := slices.Concat(first, second)
 	slices.SortStableFunc(all, func(a, b access.Policy) int { return strings.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(all, func(a, b access.Policy) bool { return a.Name == b.Name })
 }
@@ -234,8 +264,10 @@ func (s *Service) afterDeletion(l *Local, was, next *access.Shared) {
 	word := accessRule{policies: was.Policies}
 	revoked := (was.Lifting || was.Retired) && s.revokes(federation.KeptAccessOf(l.Cluster, s.Name), word.digest)
 	accident := was.Retired || l.Export == "" || !exportStays(l, was) || l.AccessKindGone && !IsIsolation(was.Policies)
-	switch ends := revoked || !accident && l.Waited >= l.Delay; {
-	case ends && l.Isolation == Isolated:
+	left := withoutEdited(l, was)
+	edited := len(left) == 0 && !was.TooLarge
+	switch ends := revoked || edited || accident && l.briefIsolation || !accident && l.Waited >= l.Delay; {
+	case ends && l.Isolation == Isolated && s.mayIsolate(l):
 		s.state(l, was, next, []access.Policy{{Name: isolationPolicy}})
 	case revoked: // a newer copy is another kept rule, and stays
 		next.Lifted, next.Version = true, was.Version
@@ -243,6 +275,14 @@ func (s *Service) afterDeletion(l *Local, was, next *access.Shared) {
 		next.Lifted, next.Version = true, s.lastVersion(l.Cluster)+1
 	default:
 		repeat(was, next)
+		if accident && !was.Retired && !was.TooLarge && !IsIsolation(left) { // a prune deletes policies one by one
+			if all := merged(left, l.recent); len(access.Encoded(all)) <= access.MaxSharedBytes {
+				left = all
+			}
+		}
+		if !access.SamePolicies(left, was.Policies) {
+			next.Policies, next.Version = left, s.lastVersion(l.Cluster)+1
+		}
 		next.Retired, next.Lifting = accident, !accident && (was.Lifting || l.Waited >= MinDelay)
 	}
 }

@@ -10,4 +10,5 @@
 //  2. An origin lifts a deleted rule only if its namespace and its export have stayed for Local.Delay.
 //  3. A source that is older than a copy, as after a restore, does not replace that copy.
 //  4. When no cluster exports the service, the copies and the kept rules end.
+//  5. Only the oldest export begins to share an isolation, and one that has lasted for less than Local.Delay is not kept.
 package kept

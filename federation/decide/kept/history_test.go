@@ -24,7 +24,7 @@ func restrictions() map[string]restriction {
 			func(w *world) { w.t.Helper(); w.serves("b", "c") }, open,
 		},
 		"a NetworkPolicy": {
-			"Access.checkout", func(w *world) { w.change("a", func(c *cluster) { c.Isolation = kept.Isolated }) },
+			"Access.checkout", func(w *world) { w.isolate("a"); w.wait(kept.DefaultDelay) },
 			func(w *world) { w.change("a", func(c *cluster) { c.Isolation = min(c.Isolation, kept.NotIsolated) }) },
 			func(w *world) { w.t.Helper(); w.serves("b", "") }, open,
 		},
@@ -155,9 +155,9 @@ func TestATerminatingNamespaceKeepsAllOfItsPoliciesAndNotItsIsolation(t *testing
 
 func TestAnIsolationGivesWayToAPolicyThatNamesTheCallers(t *testing.T) {
 	w := newWorld(t, "a", "b", "c")
-	w.change("b", func(c *cluster) { c.Isolation = kept.Isolated })
-	w.allow("a", "d")
-	w.serves("b", "")
+	w.isolate("a")
+	w.allow("b", "d")
+	w.serves("a", "")
 	w.serves("c", "d")
 }
 

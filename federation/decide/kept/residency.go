@@ -124,7 +124,20 @@ func (s *Service) judge(c federation.ResidencyCopy) (_ keptResidency, binds bool
 		return keptResidency{}, false
 	}
 	c.Retired = c.Retired || decided || !member
+	if !c.Retired && s.corrected(&c) {
+		return keptResidency{}, false
+	}
 	return keptResidency{ResidencyCopy: c, deleted: !restored}, true
+}
+
+// corrected says whether a copy is from a refused spec, and the store has accepted a later spec of that policy.
+func (s *Service) corrected(c *federation.ResidencyCopy) bool {
+	id, unaccepted := c.Source.Unaccepted()
+	if !unaccepted || c.Generation == 0 {
+		return false
+	}
+	accepted := s.Policies.find(id)
+	return accepted != nil && accepted.Observed > c.Generation
 }
 
 // lostItsLabels says whether a policy still has a copy's selector, and the export that had those labels has gone.
@@ -174,7 +187,7 @@ func (s *Service) nextResidencies(l *Local, was, next *access.Shared) {
 		if _, decided := deletionOf(next, &c.ResidencyCopy); decided || !c.deleted || c.Retired || c.Source.Origin != l.Cluster {
 			continue
 		}
-		accident, delay := !exportStays(l, was) || l.RoutingKindGone, l.Delay
+		accident, delay := !exportStays(l, was) || l.RoutingKindGone || slices.Contains(l.Swept, c.Order), l.Delay
 		if next.Export == "" {
 			delay = MinDelay
 		}
@@ -203,6 +216,9 @@ func (s *Service) current(l *Local) (out []federation.ResidencyCopy) {
 			continue
 		}
 		c := s.copyOf(p.ID, p.Order, p.Residency)
+		if _, unaccepted := p.ID.Unaccepted(); unaccepted {
+			c.Generation = p.Observed
+		}
 		for i := 0; p.Scope == federation.ScopeLabels && len(p.Labels) > 0 && c.Labelled == "" && i < len(s.Exports); i++ {
 			if routing.Confines(p, s.Name, s.Exports[i:i+1]) {
 				c.Labels, c.Labelled, c.LabelledOrder = p.Labels, s.Exports[i].Cluster, s.Exports[i].Order

@@ -38,13 +38,23 @@ type Local struct {
 	// Access are its enforced AccessPolicies for the service, unless AccessUnread is set.
 	Access       []access.Policy
 	AccessUnread bool
+	// OtherAccess names the namespace's other AccessPolicies: those in mode Audit, and those for other services.
+	OtherAccess []string
 	// Routing are the routing policies in force in the cluster that may select the service.
 	Routing []*federation.Policy
+	// Swept has the Order of each of its routing policies that was still in the store after its object had gone.
+	// Nobody knows what else went with that object.
+	Swept []uint64
 
-	// The next fields matter only while Service.Deleted returns something.
+	// Losses matter only while Service.NeedsLosses holds.
 	Losses
-	// Waited is how long that has been the same. After Delay, the deletion counts as deliberate.
+	// Waited is how long the same rules have been without their objects. After Delay, the deletion counts as deliberate.
 	Waited, Delay time.Duration
+
+	// recent are the AccessPolicies that were deleted within the last Delay. Service.Remember sets it, and the next field.
+	recent []access.Policy
+	// briefIsolation says that the isolation in the cluster's word has lasted for less than Delay.
+	briefIsolation bool
 }
 
 // Losses are the accidents that delete policies. NamespaceGone includes a namespace that is terminating.
@@ -97,6 +107,11 @@ func (s *Service) Deleted(l *Local) string {
 		}
 	}
 	return strings.Join(names, ",")
+}
+
+// NeedsLosses says whether Next depends on l.Losses.
+func (s *Service) NeedsLosses(l *Local) bool {
+	return s.Deleted(l) != "" || s.beginsIsolation(l)
 }
 
 // Next returns what a cluster has to tell from now on. It begins to share rules only while it publishes an export.

@@ -21,9 +21,9 @@ type cluster struct {
 	labels    map[string]string
 	residency federation.Residency
 	down      bool
-	// deleted and since are all that the operator remembers.
-	deleted string
-	since   time.Duration
+	// cutOff says that the operator runs, and cannot write to the store.
+	cutOff bool
+	memory kept.Memory
 }
 
 // world is the clusters, and what the policy store has.
@@ -66,6 +66,10 @@ func (w *world) unexport(name federation.ClusterName) {
 func (w *world) change(name federation.ClusterName, edit func(*cluster)) {
 	edit(w.clusters[name])
 	w.settle()
+}
+
+func (w *world) isolate(name federation.ClusterName) {
+	w.change(name, func(c *cluster) { c.Isolation = kept.Isolated })
 }
 
 // allow gives a cluster one AccessPolicy for each caller, and deletes its others.
@@ -154,7 +158,7 @@ func (w *world) settle() {
 		}
 		for _, name := range members {
 			if c := w.clusters[name]; c.down {
-				c.deleted = ""
+				c.memory = kept.Memory{}
 			} else if w.reconcile(c) {
 				changed = true
 			}
@@ -164,11 +168,15 @@ func (w *world) settle() {
 
 // reconcile does what the export controller does, and says whether it has written.
 func (w *world) reconcile(c *cluster) (wrote bool) {
-	if deleted := w.Deleted(&c.Local); deleted != c.deleted {
-		c.deleted, c.since = deleted, w.now
+	local := c.Local
+	local.Routing, local.Losses = w.policies, kept.Losses{}
+	if w.NeedsLosses(&local) {
+		local.Losses = c.Losses
 	}
-	c.Routing, c.Waited = w.policies, w.now-c.since
-	next := w.Next(&c.Local)
+	if c.memory = w.Remember(c.memory, &local, time.Unix(0, 0).Add(w.now)); c.cutOff {
+		return false
+	}
+	next := w.Next(&local)
 	wrote = !next.Equal(w.SharedBy(c.Cluster))
 	var was federation.Export
 	if at := slices.IndexFunc(w.Exports, func(e federation.Export) bool { return e.Cluster == c.Cluster }); at >= 0 {
