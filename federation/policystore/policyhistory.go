@@ -26,7 +26,7 @@ func succeed(p, old federation.Policy, record *federation.Rollout) federation.Po
 		if at := slices.IndexFunc(old.History, func(v federation.PolicyVersion) bool { return v.Generation == record.From }); at >= 0 {
 			p.History = withFirst(old.History[at], withFirst(old.PolicyVersion, old.History))
 		}
-	case !p.Same(old.PolicyVersion):
+	case !p.Same(old.PolicyVersion) && !onlyGainsDefaultRetries(p, old):
 		p.History = withFirst(old.PolicyVersion, old.History)
 	case old.Rollout == nil && p.Rollout != nil:
 		p.Generation, p.History = old.Generation, withFirst(old.PolicyVersion, old.History)
@@ -47,6 +47,17 @@ func nextGeneration(p, old federation.Policy) int64 {
 		return max(p.Generation, old.Generation)
 	}
 	return max(p.Generation, old.Generation+1)
+}
+
+// onlyGainsDefaultRetries says whether p is the unedited object that release 0.10.0 has stored as old. That release stored
+// default retries as none, or as a reset. A new version for them would begin a rollout again that a gate has rolled back.
+func onlyGainsDefaultRetries(p, old federation.Policy) bool {
+	if p.Observed == 0 || p.Observed != old.Observed || old.HTTP.Retries != nil {
+		return false
+	}
+	old.HTTP.Retries = new(federation.DefaultHTTPRetries())
+	old.Reset = slices.DeleteFunc(slices.Clone(old.Reset), func(s federation.Setting) bool { return s == "http.retries" })
+	return p.Same(old.PolicyVersion)
 }
 
 // takenBack says whether the newest version was rolled out and taken back, as by a gate: for

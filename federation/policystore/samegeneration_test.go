@@ -49,3 +49,27 @@ func TestAVersionThatRunsAheadOfItsObjectDoesNotPassForTheNextSpec(t *testing.T)
 		t.Errorf("version %d has observed generation %d, want 3 and 2", got.Generation, got.Observed)
 	}
 }
+
+func TestAnUpgradeKeepsARolloutRolledBackAndAnAnnotationBeginsANewOne(t *testing.T) {
+	plan := &federation.RolloutPlan{Waves: []federation.Wave{{Regions: []federation.Region{"first"}}}}
+	record := &federation.Rollout{Order: 1, From: 1, To: 2, Phase: federation.RolloutRolledBack}
+	for name, c := range map[string]struct {
+		storedReset, reset []federation.Setting
+		want               []int64
+	}{
+		"default retries were stored as none":    {nil, nil, []int64{2, 1}},
+		"default retries were stored as a reset": {[]federation.Setting{"http.retries"}, nil, []int64{2, 1}},
+		"the annotation was edited too":          {nil, []federation.Setting{federation.SettingOnPartition}, []int64{3, 2, 1}},
+	} {
+		stored := federation.Policy{Order: 1, Observed: 2, PolicyVersion: asks(2, "bad"), Rollout: plan, History: []federation.PolicyVersion{asks(1, "good")}}
+		next := federation.Policy{Order: 1, PolicyVersion: asks(2, "bad"), Rollout: plan}
+		stored.Reset, next.Reset, next.HTTP.Retries = c.storedReset, c.reset, new(federation.DefaultHTTPRetries())
+		got := succeed(next, stored, record)
+		if !slices.Equal(generations(got), c.want) || !got.Same(next.PolicyVersion) {
+			t.Errorf("%s: generations %v, want %v; the newest has %q", name, generations(got), c.want, got.Words())
+		}
+		if inForce, why, _ := rollout.InForce(got, record, federation.Member{Region: "first"}); inForce.Generation != 1 {
+			t.Errorf("%s: generation %d is in force (%s)", name, inForce.Generation, why.Message)
+		}
+	}
+}
