@@ -2,6 +2,7 @@ package egress
 
 import (
 	"net/http"
+	"sync/atomic"
 	"testing"
 
 	"github.com/causeway-mesh/causeway/federation"
@@ -39,5 +40,28 @@ func TestAFailedReadStaysWithTheWritesUnlessAPolicySetsRetries(t *testing.T) {
 				t.Errorf("got %d %q, want %d", status, body, c.want)
 			}
 		})
+	}
+}
+
+func TestAFailedReadStaysWithTheWritesIfOnlyOneGatewayRefusesItsRetry(t *testing.T) {
+	a := &far{name: "a"}
+	var failures atomic.Int32
+	a.endpoint = says(t, "a", func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/fails" {
+			return
+		}
+		if failures.Add(1) == 1 {
+			a.mu.Lock()
+			a.first = []tunnel.Reason{tunnel.Full}
+			a.mu.Unlock()
+		}
+		w.WriteHeader(http.StatusServiceUnavailable)
+	})
+	r, client := newRig(t, httpRoute, nil, a, &far{name: "b", endpoint: says(t, "b", nil)}), browser(t, false)
+	defer client.CloseIdleConnections()
+	r.another(t, a)
+	ask(t, client, http.MethodPost, "http://"+r.address, "")
+	if status, body := ask(t, client, http.MethodGet, "http://"+r.address+"/fails", ""); status != http.StatusServiceUnavailable || failures.Load() != 3 {
+		t.Errorf("got %d %q after %d attempts in a, want 503 after 3", status, body, failures.Load())
 	}
 }

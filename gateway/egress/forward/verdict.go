@@ -21,10 +21,12 @@ func (c *Call) close(t *Try) {
 	if t.Broke() && !CutOff(t.Stream) {
 		c.broken++
 	}
-	if c.failedAt == "" && t.Result().Outcome == httpproxy.Failed && !CutOff(t.Stream) && !t.PodDied() {
-		if c.failedAt = t.Cluster; c.Targets.KeepsReads(t.Cluster) {
-			c.keptIn = t.Cluster
-		}
+	failed := t.Result().Outcome == httpproxy.Failed && !CutOff(t.Stream)
+	if failed && c.failedAt == "" && !t.PodDied() {
+		c.failedAt = t.Cluster
+	}
+	if failed && c.Targets.KeepsReads(t.Cluster) { // after each failure, because a refusal in between clears it
+		c.keptIn = t.Cluster
 	}
 	c.Targets.Release()
 }
