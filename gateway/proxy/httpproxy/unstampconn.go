@@ -94,14 +94,20 @@ type callerFilter struct {
 
 // scan returns what the pod gets in place of p, which may be p itself. After an error the connection must end.
 func (f *callerFilter) scan(p []byte) (all []byte, err error) {
-	for len(p) > 0 {
-		out, n, err := f.step(p)
+	unchanged := true // all is p[:at]
+	for at := 0; at < len(p); {
+		out, n, err := f.step(p[at:])
 		if err != nil {
 			return nil, err
 		}
-		if p = p[n:]; len(all) == 0 {
+		unchanged = unchanged && len(out) == n && (n == 0 || &out[0] == &p[at])
+		at += n
+		switch {
+		case unchanged:
+			all = p[:at:at]
+		case len(all) == 0:
 			all = slices.Clip(out)
-		} else {
+		default:
 			all = append(all, out...)
 		}
 	}

@@ -57,17 +57,19 @@ func (f *callerFilter2) step(p []byte) (out []byte, n int, err error) {
 		n = min(len(p), f.passing)
 		f.passing -= n
 		return p[:n], n, nil
+	case len(f.held) == 0 && len(p) >= frameHeaderLen && !hasHeaders(p):
+		f.passing = payloadLen(p)
+		return p[:frameHeaderLen], frameHeaderLen, nil
 	}
 	if n = f.hold(p, frameHeaderLen); len(f.held) < f.frame+frameHeaderLen {
 		return nil, n, nil
 	}
 	header := f.held[f.frame:]
-	length, kind, flags := int(header[0])<<16|int(header[1])<<8|int(header[2]), http2.FrameType(header[3]), http2.Flags(header[4])
+	length, flags := payloadLen(header), http2.Flags(header[4])
 	switch {
-	case f.frame == 0 && kind != http2.FrameHeaders && kind != http2.FrameContinuation:
-		some := min(len(p)-n, length, smallestMaxFrame) // a small frame takes one write
-		out, f.held, f.passing = slices.Concat(f.held, p[n:n+some]), f.held[:0], length-some
-		return out, n + some, nil
+	case f.frame == 0 && !hasHeaders(header):
+		out, f.held, f.passing = f.held, nil, length
+		return out, n, nil
 	case f.frame+length > maxFilteredBlock:
 		return nil, 0, errBlockTooLarge
 	}
@@ -81,6 +83,15 @@ func (f *callerFilter2) step(p []byte) (out []byte, n int, err error) {
 	f.held, f.frame = nil, 0
 	out, err = f.filter(frames)
 	return out, n, err
+}
+
+// payloadLen reads the length in a frame's header.
+func payloadLen(header []byte) int { return int(header[0])<<16 | int(header[1])<<8 | int(header[2]) }
+
+// hasHeaders says whether a frame's header announces a part of a header block.
+func hasHeaders(header []byte) bool {
+	kind := http2.FrameType(header[3])
+	return kind == http2.FrameHeaders || kind == http2.FrameContinuation
 }
 
 // hold takes bytes until the current frame has size of them, and returns how many it took.

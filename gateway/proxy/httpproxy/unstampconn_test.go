@@ -102,6 +102,22 @@ func TestAnUnstampedConnKeepsTheOtherHeadersOfHTTP2(t *testing.T) {
 	}
 }
 
+func TestAnUnstampedConnDoesNotCopyDataFrames(t *testing.T) {
+	var f callerFilter
+	if _, err := f.scan(http2Requests([]string{"a"})); err != nil {
+		t.Fatal(err)
+	}
+	var frames bytes.Buffer
+	for _, size := range []int{smallestMaxFrame, 0, 100} {
+		_ = http2.NewFramer(&frames, nil).WriteData(1, false, make([]byte, size))
+	}
+	for piece := range slices.Chunk(frames.Bytes(), 10_000) {
+		if out, err := f.scan(piece); err != nil || len(out) != len(piece) || &out[0] != &piece[0] {
+			t.Fatalf("the pod gets %d bytes that are not the client's own %d (%v)", len(out), len(piece), err)
+		}
+	}
+}
+
 func FuzzUnstampedConn(f *testing.F) {
 	const post = "POST / HTTP/1.1\r\nHost: a\r\n"
 	for _, s := range []string{
