@@ -59,14 +59,7 @@ type source struct {
 }
 
 func newSource(local Local) *source {
-	s := &source{local: local}
-	switch local := local.(type) {
-	case *socket.Conn:
-		s.socket = local
-	case Filter:
-		s.socket = local.Socket()
-	}
-	return s
+	return &source{local: local, socket: socketOf(local)}
 }
 
 // next waits for something to read, or for the end.

@@ -16,6 +16,17 @@ type Filter interface {
 	Transparent() bool
 }
 
+// socketOf returns the socket that local is or filters, or nil.
+func socketOf(local Local) *socket.Conn {
+	switch local := local.(type) {
+	case *socket.Conn:
+		return local
+	case Filter:
+		return local.Socket()
+	}
+	return nil
+}
+
 // CopyFiltered carries what src gives to dst, without a tunnel, until dst is transparent or src has ended. Like Copy, it holds
 // a buffer only while there is something to read.
 func CopyFiltered(dst Filter, src *socket.Conn) (n int64, ended bool, err error) {

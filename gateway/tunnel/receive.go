@@ -385,9 +385,9 @@ func (t *Tunnel) onCredit(h Header, payload []byte) error {
 	case TypeRelease:
 		err = s.window.Release(n)
 	default:
-		if s.socket != nil && !s.bulk {
+		if local := socketOf(s.local); local != nil && !s.bulk {
 			s.bulk = true
-			tcpinfo.LimitUnsent(s.socket, maxUnsentLocal)
+			tcpinfo.LimitUnsent(local, maxUnsentLocal)
 		}
 		s.grant(s.window.Blocked())
 		return nil
