@@ -10,6 +10,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/member/federation/internal/settings"
 	mesh "github.com/causeway-mesh/causeway/federation"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
 	"github.com/causeway-mesh/causeway/federation/trust/pki"
@@ -22,7 +23,14 @@ func TestASeedsBundleWithoutATrustDomainIsNoRootOfOurs(t *testing.T) {
 	})
 	r.reconcile("mesh")
 	r.issue()
-	r.want("mesh", api.ConditionReady, metav1.ConditionFalse, api.ReasonInvalidSpec, "us-west", "trustDomain")
+	r.fake.view = reconcile.View{
+		Configured: true, StoreSynced: true, Store: reconcile.StoreStatus{Connected: true, Reason: "Connected"},
+		Members:  []reconcile.MemberView{{Name: "us-east", Self: true}, {Name: "us-west"}},
+		Gateways: []reconcile.GatewayView{{Connected: true}}, Gossip: reconcile.GossipStatus{Running: true},
+	}
+	r.want("mesh", api.ConditionReady, metav1.ConditionFalse, api.ReasonNoPeerAlive, "us-west", "trustDomain")
+	r.fake.view.Gossip.Alive = 1 // as when the bundle is a root that a rotation has retired
+	r.want("mesh", api.ConditionReady, metav1.ConditionTrue, api.ReasonReady)
 	if bundles := r.fake.settings.Bundles; len(bundles) != 1 || bytes.Contains(bundles[trustDomain], root) {
 		t.Errorf("in a shared trust domain, the seed's root is among %q", bundles)
 	}

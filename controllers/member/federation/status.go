@@ -73,9 +73,10 @@ func (w *statusWriter) update(ctx context.Context, f *api.MeshFederation, config
 	if unready := w.declared(f, view); ready.OK {
 		ready = cmp.Or(unready, ready)
 	}
-	// An ignored bundle explains why no peer answers. Without an identity, this cluster's own roots are unknown.
-	if why := settings.IgnoredBundle(f, &config.settings); why != "" && config.identityReady.OK {
-		ready = finding.False(api.ReasonInvalidSpec, why)
+	// An ignored bundle may explain why no peer answers. By itself it is no fault: it may be a root that a rotation has retired.
+	// Without an identity, this cluster's own roots are unknown.
+	if why := settings.IgnoredBundle(f, &config.settings); why != "" && !ready.OK && config.identityReady.OK {
+		ready.Message += "; " + why
 	}
 	if config.refused != nil {
 		ready = finding.False(api.ReasonInvalidSpec, config.refused.Error()+"; the previous settings stay in force")
