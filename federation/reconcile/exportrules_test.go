@@ -124,3 +124,19 @@ func TestTheFilterFollowsChangesAndKeepsWhatHasNotChanged(t *testing.T) {
 		t.Errorf("after the rule's author has lost that right, the exporters are %v", got)
 	}
 }
+
+func TestTheResidencyOfAForbiddenExportDoesNotBindItsOwnCluster(t *testing.T) {
+	r, st := ready(), stored()
+	st.Exports[checkout] = st.Exports[checkout][1:] // that of us-east is not published
+	r.in.Local.Residency = &LocalResidency{Epoch: r.in.Epoch, Exports: []federation.Export{{Service: checkout, Residency: federation.ClosedResidency()}}}
+	for _, c := range []struct {
+		exporter federation.ClusterName
+		bound    int
+	}{{"us-west", 0}, {"us-east", 1}, {"us-west", 0}} {
+		st.ExportRules = []federation.ExportRules{bound("us-west", "shop", "us-west", c.exporter)}
+		r.store(st)
+		if got := r.step().View.Decisions[port].Residencies; len(got) != c.bound {
+			t.Errorf("while %s may export, the route has the rules %v", c.exporter, got)
+		}
+	}
+}

@@ -26,7 +26,8 @@ type policyCache struct {
 	confirmed time.Duration
 }
 
-func (c *policyCache) update(r *round) {
+// update takes the export rules that count, which change only with the spec or the stored state.
+func (c *policyCache) update(r *round, exporters []federation.ExportRules) {
 	if !r.informed() {
 		*c = policyCache{}
 		return
@@ -36,7 +37,7 @@ func (c *policyCache) update(r *round) {
 		admitted.Policies = r.Spec.admitted(admitted.Policies)
 		c.Holdings = c.Next(admitted, federation.Member{Name: r.self, Region: r.Spec.Region})
 		c.spec, c.stored, c.local = r.Spec, r.stored, r.Local.Residency
-		if now := c.local.unpublished(r.self, c.Followed, r.stored.Exports); !reflect.DeepEqual(now, c.unpublished) { // the router compares pointers
+		if now := c.local.unpublished(r, c.Followed, exporters); !reflect.DeepEqual(now, c.unpublished) { // the router compares pointers
 			c.unpublished = now
 		}
 		if c.routed = c.Followed; len(c.unpublished) > 0 {

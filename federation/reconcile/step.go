@@ -103,7 +103,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	news := s.health.update(r.Peers.News, r.self, own, r.stored.Exports, now)
 	s.verdicts = liveness.Judge(evidence(r, paths), s.verdicts, now)
 	s.relays = r.Gateways.relays(s.relays, now)
-	s.policies.update(r)
+	s.policies.update(r, s.exportFilter.rules)
 	s.fences.update(r, s.policies.Followed)
 	s.moves.kept.update(r, &s.moves.looks)
 

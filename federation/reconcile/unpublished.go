@@ -23,7 +23,8 @@ type LocalResidency struct {
 func (l *LocalResidency) pending(epoch uint64) bool { return l != nil && l.Epoch != epoch }
 
 // unpublished returns a policy for each rule that neither the followed policies nor the stored exports enforce. l may be nil.
-func (l *LocalResidency) unpublished(self federation.ClusterName, followed []*federation.Policy, exports map[federation.ServiceName][]federation.Export) (out []*federation.Policy) {
+// An export that the authors' rules forbid has no effect, and so binds nothing here either.
+func (l *LocalResidency) unpublished(r *round, followed []*federation.Policy, exporters []federation.ExportRules) (out []*federation.Policy) {
 	if l == nil {
 		return nil
 	}
@@ -40,15 +41,18 @@ func (l *LocalResidency) unpublished(self federation.ClusterName, followed []*fe
 		enforces := func(p *federation.Policy) bool { return !rollout.TightensResidency(p.PolicyVersion, own.PolicyVersion) }
 		if !slices.ContainsFunc(copies[own.ID], enforces) {
 			part := own.ResidencyPart()
-			part.ID.Origin, part.Order = self, math.MaxUint64
+			part.ID.Origin, part.Order = r.self, math.MaxUint64
 			out = append(out, &part)
 		}
 	}
 	for i := range l.Exports {
 		own := &l.Exports[i]
-		if !slices.ContainsFunc(exports[own.Service], func(e federation.Export) bool { return !own.Residency.Tighter(e.Residency) }) {
+		if _, refused := federation.RefuseExport(exporters, r.self, own.Service.Namespace); refused {
+			continue
+		}
+		if !slices.ContainsFunc(r.stored.Exports[own.Service], func(e federation.Export) bool { return !own.Residency.Tighter(e.Residency) }) {
 			out = append(out, &federation.Policy{
-				ID: federation.ResidencyOf(self, own.Service), Order: math.MaxUint64, Targets: []federation.ServiceName{own.Service}, Residency: own.Residency,
+				ID: federation.ResidencyOf(r.self, own.Service), Order: math.MaxUint64, Targets: []federation.ServiceName{own.Service}, Residency: own.Residency,
 			})
 		}
 	}
