@@ -34,6 +34,8 @@ type askedLook struct {
 	orders   []federation.Order
 	began    time.Duration
 	answered bool
+	// repeated says that this cluster has requested it by itself, and no move waits for it.
+	repeated bool
 	// known is the evidence from when the look began.
 	known destination.Evidence
 }
@@ -48,7 +50,7 @@ type ownFindings struct {
 func (f ownFindings) failed() bool { return len(f.all) > 0 && f.all[0].Failure != "" }
 
 // update returns gateway orders for the unfinished destination checks, and the IDs of the finished ones.
-func (l *looks) update(r *round, served map[federation.ServicePort]table.Served) (orders []federation.Order, answered []string) {
+func (l *looks) update(r *round, served map[federation.ServicePort]table.Served, policies *policyCache) (orders []federation.Order, answered []string) {
 	// While the Lease is in doubt, an answer waits for a renewal, or until the store tells the asker of the loss.
 	inDoubt := r.LeaseOverdue && !r.stored.Members[r.self].APIServerLost
 	was := l.asked
@@ -56,10 +58,10 @@ func (l *looks) update(r *round, served map[federation.ServicePort]table.Served)
 	for _, look := range looksAt(r, l.requested(r)) {
 		one := was[look.ID]
 		if one == nil {
-			one = &askedLook{checks: ownChecks(r, look.Ports), began: r.now, known: r.evidence()}
+			one = &askedLook{checks: ownChecks(r, look.Ports), began: r.now, known: r.evidence(), repeated: look.ID == l.renewal.ID}
 			one.orders = lookOrders(look.ID, one.checks)
 		}
-		l.asked[look.ID], one.answered = one, one.answered || !inDoubt && l.collect(r, one, served)
+		l.asked[look.ID], one.answered = one, one.answered || !inDoubt && l.collect(r, one, served, policies)
 		if one.answered {
 			answered = append(answered, look.ID)
 		} else {
@@ -96,7 +98,7 @@ func looksAt(r *round, own []federation.Look) (out []federation.Look) {
 // collect records the results of a check once all gateways have reported or gatewaysTimeout has passed, and reports
 // whether it did. For each port it takes the gateway with the fewest failed checks, because real calls also avoid a gateway
 // that cannot reach the pods.
-func (l *looks) collect(r *round, look *askedLook, served map[federation.ServicePort]table.Served) bool {
+func (l *looks) collect(r *round, look *askedLook, served map[federation.ServicePort]table.Served, policies *policyCache) bool {
 	best := map[federation.ServicePort][]federation.StandbyCheck{}
 	for g := range r.Gateways.reporting(r.now) {
 		awaited := func(o federation.Order) bool {
@@ -114,9 +116,18 @@ func (l *looks) collect(r *round, look *askedLook, served map[federation.Service
 	if l.found == nil {
 		l.found = map[federation.ServicePort]ownFindings{}
 	}
+	// A move may loosen the published rule, and this cluster's copy would still bind it. So all own rules count for a move.
+	own := policies.ownRules(r)
 	for _, c := range look.checks {
-		found := ownFindings{pods: destination.Sample(served[c.Port].Endpoints), since: r.now}
-		for _, result := range best[c.Port] {
+		found, rules := ownFindings{pods: destination.Sample(served[c.Port].Endpoints), since: r.now}, own
+		if look.repeated && r.now-l.found[c.Port].since >= lookKept { // that a published rule forbids a cluster is no lasting fault
+			rules = policies.unpublished
+		}
+		results := best[c.Port]
+		if why := forbidsSelf(r, rules, c.Port.Service); why != "" {
+			results = []federation.StandbyCheck{{Check: "the check of residency", Sent: 2, Failed: 2, Finding: why}}
+		}
+		for _, result := range results {
 			f := result.AsFinding()
 			f.Service, f.At, f.After = c.Port, r.Wall.UTC(), look.known.Failures(c.Port, r.self)
 			found.all = append(found.all, f)

@@ -20,6 +20,8 @@ type policyCache struct {
 	spec   *Spec
 	stored *policystore.State
 	local  *LocalResidency
+	// exporters are the export rules that count.
+	exporters []federation.ExportRules
 	// unpublished are the rules of local that the store lacks. routed are Followed and then those.
 	unpublished, routed []*federation.Policy
 	// confirmed is when the store last confirmed that they are current.
@@ -36,7 +38,7 @@ func (c *policyCache) update(r *round, exporters []federation.ExportRules) {
 		admitted := *r.stored
 		admitted.Policies = r.Spec.admitted(admitted.Policies)
 		c.Holdings = c.Next(admitted, federation.Member{Name: r.self, Region: r.Spec.Region})
-		c.spec, c.stored, c.local = r.Spec, r.stored, r.Local.Residency
+		c.spec, c.stored, c.local, c.exporters = r.Spec, r.stored, r.Local.Residency, exporters
 		if now := c.local.unpublished(r, c.Followed, exporters); !reflect.DeepEqual(now, c.unpublished) { // the router compares pointers
 			c.unpublished = now
 		}

@@ -243,7 +243,7 @@ const movesEvery = time.Second
 // moveReport returns the report to publish in this member's Presence, and the destination checks that its gateways must run.
 func (s *State) moveReport(r *round, offer *offer) (federation.MoveReport, []federation.Order) {
 	m := &s.moves
-	orders, answered := m.looks.update(r, offer.ports)
+	orders, answered := m.looks.update(r, offer.ports, &s.policies)
 	if r.now >= m.next || !slices.Equal(answered, m.report.Looked) {
 		m.looks.renew(r, offer.ports)
 		gateways := r.Gateways.views(r.Spec, r.now)
