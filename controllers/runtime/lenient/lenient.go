@@ -53,7 +53,7 @@ func (i Informers) New(typed toolscache.ListerWatcher, empty runtime.Object, res
 	if gvk, err := apiutil.GVKForObject(empty, i.Scheme); err == nil && (gvk.Group == api.GroupName || gvk.Group == mcs.GroupName) {
 		resource, _ := meta.UnsafeGuessKindToResource(gvk) // right for these groups
 		s := &source{typed: toolscache.ToListerWatcherWithContext(typed), raw: i.Client.Resource(resource), empty: empty, log: i.Log}
-		typed = &toolscache.ListWatch{ListWithContextFunc: kinds.Optional(resource.GroupResource(), s.list, i.Log), WatchFuncWithContext: s.watch}
+		typed = kinds.Optional(resource.GroupResource(), &toolscache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}, i.Log)
 	}
 	return toolscache.NewSharedIndexInformer(typed, empty, resync, indexers)
 }
