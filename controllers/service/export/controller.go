@@ -44,6 +44,7 @@ import (
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/condition"
 	"github.com/causeway-mesh/causeway/controllers/runtime/finalizer"
+	"github.com/causeway-mesh/causeway/controllers/runtime/kinds"
 	"github.com/causeway-mesh/causeway/controllers/runtime/trigger"
 	"github.com/causeway-mesh/causeway/controllers/service/isolation"
 	"github.com/causeway-mesh/causeway/federation"
@@ -243,10 +244,32 @@ func (c *Controller) withdraw(ctx context.Context, name federation.ServiceName, 
 
 // sweep removes what the store holds of an export whose object has gone.
 func (c *Controller) sweep(ctx context.Context, name federation.ServiceName) (ctrl.Result, error) {
-	if err := c.unpublish(ctx, c.engine.View(), name, nil); err != nil {
+	view := c.engine.View()
+	if view.StoreSynced && stored(view, name) && c.mayExist(ctx, name) {
+		return ctrl.Result{RequeueAfter: unreadRetry}, nil
+	}
+	if err := c.unpublish(ctx, view, name, nil); err != nil {
 		return ctrl.Result{RequeueAfter: finalizer.Retry}, nil //nolint:nilerr // the store is away; the next look tries again
 	}
 	return ctrl.Result{}, nil
+}
+
+// unreadRetry is the pause before sweep asks again about an export that may exist.
+const unreadRetry = 10 * time.Second
+
+// mayExist is false only if the API server confirms that an export which the cache lacks has gone. The cache is also empty
+// while the CRD serves only an older version, and for a moment after that has been mended.
+func (c *Controller) mayExist(ctx context.Context, name federation.ServiceName) bool {
+	if c.server == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, readPodsWithin)
+	defer cancel()
+	absent, err := kinds.FindAbsent(ctx, c.server)
+	if err != nil || slices.Contains(absent.Outdated, "serviceexports."+mcs.GroupName) {
+		return true
+	}
+	return !apierrors.IsNotFound(c.uncached.Get(ctx, client.ObjectKey{Namespace: name.Namespace, Name: name.Name}, &mcs.ServiceExport{}))
 }
 
 // service returns nil if there is none.
