@@ -42,6 +42,10 @@ func publishDefaults(ctx context.Context, e Engine, f *api.MeshFederation, view 
 	want.Rules, err = rule.Of(*f.Spec.Defaults)
 	switch {
 	case view.Self == "" || !view.StoreSynced || view.NameConflict != "":
+		// Only this reason keeps the residency rule of deleted defaults from binding this cluster's gateways again.
+		if was := meta.FindStatusCondition(f.Status.Conditions, api.ConditionDefaultsAccepted); was != nil && was.Reason == api.ReasonSuperseded {
+			return finding.Of(was)
+		}
 		return finding.Pending("waits for the policy store")
 	case view.NoAuthor && err == nil && len(all) > 0 && all[0].Same(want.PolicyVersion):
 		return finding.True(api.ReasonCopy, fmt.Sprintf("they equal those of cluster %s, which are in force", all[0].ID.Origin))

@@ -60,3 +60,22 @@ func TestAnUnknownRegionInTheDefaultsHoldsUpNoResidencyRule(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedDefaultsStaySupersededWhileTheStoreIsUnread(t *testing.T) {
+	store := newFake()
+	store.view.Self = "us-east"
+	f := &api.MeshFederation{}
+	f.Spec.Defaults = &api.RoutingRules{Residency: &api.Residency{DeniedRegions: []api.RegionName{"eu-west"}}}
+	for i, c := range []struct {
+		synced bool
+		want   string
+	}{{false, api.ReasonPending}, {true, api.ReasonSuperseded}, {false, api.ReasonSuperseded}} {
+		if store.view.StoreSynced, store.view.Revoked = c.synced, nil; c.synced {
+			store.view.Revoked = map[mesh.PolicyID]mesh.ClusterName{mesh.DefaultsOf("us-east"): "us-west"}
+		}
+		syncDefaults(t.Context(), store, f, store.View())
+		if got := meta.FindStatusCondition(f.Status.Conditions, api.ConditionDefaultsAccepted).Reason; got != c.want {
+			t.Errorf("step %d: got %s, want %s", i, got, c.want)
+		}
+	}
+}
