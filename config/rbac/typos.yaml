@@ -50,10 +50,11 @@ spec:
     - name: known_jurisdictions
       expression: variables.members.filter(m, has(m.jurisdiction)).map(m, m.jurisdiction)
     # Each new unknown name, followed by the known ones that differ from it in case, or in one letter that is added, missing or misplaced.
+    # Country codes are that close to each other, so only case counts if either name has up to three letters.
     - name: mistyped_jurisdictions
       expression: >-
         variables.jurisdictions[0].filter(name, name != '' && !(name in variables.jurisdictions[1]) && !(name in variables.known_jurisdictions)).map(name,
-        [name] + variables.known_jurisdictions.filter(known, size(known) - size(name) in [-1, 0, 1] && (name + known).lowerAscii().split('').exists(c,
+        [name] + variables.known_jurisdictions.filter(known, size(known) - size(name) in [-1, 0, 1] && (size(name) > 3 && size(known) > 3 || name.lowerAscii() == known.lowerAscii()) && (name + known).lowerAscii().split('').exists(c,
         !'0123456789'.contains(c) && name.lowerAscii().replace(c, '') == known.lowerAscii().replace(c, '')))).filter(names, size(names) > 1)
     - name: known_regions
       expression: variables.members.filter(m, has(m.region)).map(m, m.region)

@@ -29,7 +29,9 @@ func TestTheAPIServerRefusesTypingErrors(t *testing.T) {
 	}
 	mesh := newMeshFederation()
 	mesh.Status.Members = []api.MemberStatus{
-		{Name: "boston-1", Self: true, Region: "us-east", Jurisdiction: "US", Verdict: "Reachable"}, {Name: "paris", Region: "eu-west", Verdict: "Reachable"},
+		{Name: "boston-1", Self: true, Region: "us-east", Jurisdiction: "US", Verdict: "Reachable"},
+		{Name: "paris", Region: "eu-west", Jurisdiction: "France", Verdict: "Reachable"},
+		{Name: "madrid", Region: "eu-west", Jurisdiction: "ES", Verdict: "Reachable"},
 	}
 	controllertest.CreateWithStatus(t, kube, mesh)
 	t.Cleanup(func() { // other tests have such errors
@@ -49,6 +51,8 @@ func TestTheAPIServerRefusesTypingErrors(t *testing.T) {
 		"active: {cluster: bostn-1}":                                         `did you mean "boston-1"?`,
 		"residency: {allowedRegions: [eu-wset]}":                             `did you mean "eu-west"?`,
 		"residency: {allowedJurisdictions: [us]}":                            `did you mean "US"?`,
+		"residency: {allowedJurisdictions: [Frnace]}":                        `did you mean "France"?`,
+		"residency: {allowedJurisdictions: [SE, AUS]}":                       "",
 		"reset: [http.timout]":                                               `"http.timout", which is no setting: use one of order, `,
 		"regions: [us-east, us-west, ap-south, us-east2]":                    "",
 		"clusters: [boston-1, boston-2, boston-11]":                          "",

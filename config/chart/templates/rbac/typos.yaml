@@ -38,10 +38,14 @@ spec:
     - name: known_{{ $kind }}s
       expression: variables.members.filter(m, has(m.{{ $field }})).map(m, m.{{ $field }})
     # Each new unknown name, followed by the known ones that differ from it in case, or in one letter that is added, missing or misplaced.
+    {{- if eq $kind "jurisdiction" }}
+    # Country codes are that close to each other, so only case counts if either name has up to three letters.
+    {{- end }}
     - name: mistyped_{{ $kind }}s
       expression: >-
         variables.{{ $kind }}s[0].filter(name, name != '' && !(name in variables.{{ $kind }}s[1]) && !(name in variables.known_{{ $kind }}s)).map(name,
-        [name] + variables.known_{{ $kind }}s.filter(known, size(known) - size(name) in [-1, 0, 1] && (name + known).lowerAscii().split('').exists(c,
+        [name] + variables.known_{{ $kind }}s.filter(known, size(known) - size(name) in [-1, 0, 1] &&
+        {{- if eq $kind "jurisdiction" }} (size(name) > 3 && size(known) > 3 || name.lowerAscii() == known.lowerAscii()) &&{{ end }} (name + known).lowerAscii().split('').exists(c,
         !'0123456789'.contains(c) && name.lowerAscii().replace(c, '') == known.lowerAscii().replace(c, '')))).filter(names, size(names) > 1)
     {{- end }}
     - name: resets
