@@ -70,8 +70,9 @@ const (
 )
 
 const (
-	// binaryOpeners are the first bytes of a TLS handshake, of SPDY and of unfragmented WebSocket frames. No request begins with one.
-	binaryOpeners = "\x16\x80\x81\x82\x88\x89\x8a\xc1\xc2"
+	// binaryOpeners are the first bytes of SPDY and of unfragmented WebSocket frames. No request begins with one.
+	// The first byte of TLS is not among them: it is a control character, and some servers skip those before a request line.
+	binaryOpeners = "\x80\x81\x82\x88\x89\x8a\xc1\xc2"
 	// prefaceLine is the part of HTTP/2's preface that looks like a request line.
 	prefaceLine = "PRI * HTTP/2.0\r\n"
 )

@@ -74,7 +74,9 @@ func TestAnUnstampedConnChangesNothingButTheCallerHeader(t *testing.T) {
 		get + "A: b\r\n folded\r\n\r\n":                            "",
 		get + "Unfinished: he":                                     "",
 		"GET / HTTP/1.0\r\n\r\nCauseway-Caller is text\n":          "",
-		"CONNECT a:443 HTTP/1.1\r\n\r\n\x16\n" + forgedField:       "",
+		"CONNECT a:443 HTTP/1.1\r\n\r\n\x82\n" + forgedField:       "",
+		"\x16\x03\x01\x00\x05\n\xff\r\n\x00":                       "",
+		"\x16\x03" + forgedGET:                                     "\x16\x03" + get + "\r\n",
 		"SSH-2.0-x\r\n\x00\x01X-Causeway-Caller: a\n":              "",
 		string(http2Requests([]string{"a", "b"}, []string{"a"})):   "",
 	} {
