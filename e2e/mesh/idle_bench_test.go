@@ -17,7 +17,7 @@ import (
 
 var (
 	idleFor = flag.Duration("idle-for", 30*time.Second, "how long the processes are watched")
-	rest    = flag.Duration("idle-rest", 40*time.Second, "how long nobody uses them before that; paths stay active for 30 s")
+	unused  = flag.Duration("idle-rest", 40*time.Second, "how long nobody uses them before that; paths stay active for 30 s")
 )
 
 // usage is what a process has used since it began.
@@ -45,7 +45,7 @@ func used(p *testbed.Process) usage {
 // and nothing changes.
 func TestBenchIdleProcesses(t *testing.T) {
 	s := newScene(t)
-	time.Sleep(*rest)
+	time.Sleep(*unused)
 	before := map[*testbed.Process]usage{}
 	for _, p := range s.Processes() {
 		before[p] = used(p)
