@@ -16,15 +16,15 @@ func TestADrainBeyondTheLimitIsRefusedForGood(t *testing.T) {
 		r := newRig(t)
 		for i := range federation.MaxDrains - 1 {
 			other := federation.Drain{ID: federation.PolicyID{Origin: "us-east", Name: fmt.Sprint(i)}}
-			r.fake.view.Drains = append(r.fake.view.Drains, reconcile.HeldDrain{Drain: other, Holds: true})
+			r.view.Drains = append(r.view.Drains, reconcile.HeldDrain{Drain: other, Holds: true})
 		}
 		last, beyond := r.ask(api.DrainSpec{Cluster: "eu-west", Force: force}), r.ask(api.DrainSpec{Cluster: "eu-west", Force: force})
 		r.want(last, metav1.ConditionTrue, api.ReasonDraining)
 		r.want(beyond, metav1.ConditionFalse, api.ReasonInvalid, "256 drains", "undrain")
-		if n := len(r.fake.view.Drains); n != federation.MaxDrains {
+		if n := len(r.view.Drains); n != federation.MaxDrains {
 			t.Errorf("the store has %d drains", n)
 		}
-		r.fake.view.Drains = nil
+		r.view.Drains = nil
 		r.want(beyond, metav1.ConditionFalse, api.ReasonInvalid)
 	}
 }

@@ -10,13 +10,13 @@ import (
 
 func TestANewLeaderDoesNotBeginARefusedDrain(t *testing.T) {
 	r := newRig(t)
-	r.fake.view.NoAuthor = true
+	r.view.NoAuthor = true
 	d := r.ask(api.DrainSpec{Region: "eu-west"})
 	r.look(d)
-	r.fake.view.NoAuthor, r.fake.view.StoreSynced = false, false
+	r.view.NoAuthor, r.view.StoreSynced = false, false
 	r.look(d)
-	r.fake.view.StoreSynced = true
-	if r.want(d, metav1.ConditionFalse, api.ReasonForbidden); len(r.fake.view.Drains) != 0 {
-		t.Errorf("it has begun: %+v", r.fake.view.Drains)
+	r.view.StoreSynced = true
+	if r.want(d, metav1.ConditionFalse, api.ReasonForbidden); len(r.view.Drains) != 0 {
+		t.Errorf("it has begun: %+v", r.view.Drains)
 	}
 }
