@@ -194,6 +194,10 @@ bench-access: measured-gateway proxies ## gateway CPU per HTTP request without a
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestAccessCost$$' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
 	  $(FLAGS) $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(PROFILE),-profiles "$(abspath $(PROFILE))") | $(GOSSIP_LINES)
 
+.PHONY: bench-access-edit
+bench-access-edit: prerequisites ## the operator's time for an edit of an AccessPolicy, among 1,000 services
+	@go test ./federation/reconcile -run '^$$' -bench '^BenchmarkAccessPolicyEdit$$'
+
 .PHONY: bench-tracing
 bench-tracing: measured-gateway proxies otlp-receiver ## gateway CPU per HTTP request with traces and access log off, at 1 % and at 100 %; ROUNDS=, FLAGS="-http-requests N"
 	@go test -tags bench -count=1 -v -timeout 30m ./e2e/gatewaybench -run '^TestTracingCost$$' -args -gateway "$(MEASURED)" -out "$(CURDIR)/out/bench" \
