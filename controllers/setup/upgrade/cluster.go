@@ -22,6 +22,7 @@ type cluster struct {
 	name federation.ClusterName
 	// defaultDeny says that an export without an AccessPolicy is closed.
 	defaultDeny bool
+	federations []api.MeshFederation
 	exports     []mcs.ServiceExport
 	// saved is the cluster's saved copy of the policy store. It is empty if the operator has saved none.
 	saved policystore.SavedCopy
@@ -33,8 +34,8 @@ func readCluster(ctx context.Context, kube client.Client, from Installed) (*clus
 	if err := kube.List(ctx, &federations); err != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("listing MeshFederations: %w", err)
 	}
-	if len(federations.Items) > 0 {
-		spec := &federations.Items[0].Spec
+	if c.federations = federations.Items; len(c.federations) > 0 {
+		spec := &c.federations[0].Spec
 		c.name, c.defaultDeny = federation.ClusterName(spec.Cluster.Name), spec.Access != nil && spec.Access.Default == api.AccessDeny
 	}
 	var exports mcs.ServiceExportList

@@ -19,23 +19,19 @@ const residencyApplies = "its residency rule will apply"
 
 // refusedPolicies finds the RoutingPolicies and defaults that the installed release refuses whole, and of which this version applies a part.
 func refusedPolicies(ctx context.Context, c *cluster) (out Changes, err error) {
-	var federations api.MeshFederationList
 	var policies api.RoutingPolicyList
 	if c.name == "" {
 		return nil, nil
-	}
-	if err := c.kube.List(ctx, &federations); err != nil {
-		return nil, fmt.Errorf("listing MeshFederations: %w", err)
 	}
 	if err := c.kube.List(ctx, &policies); err != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("listing RoutingPolicies: %w", err)
 	}
 	var members []federation.Member
-	for i := range federations.Items {
-		for _, m := range federations.Items[i].Status.Members {
+	for i := range c.federations {
+		for _, m := range c.federations[i].Status.Members {
 			members = append(members, federation.Member{Name: federation.ClusterName(m.Name), Region: federation.Region(m.Region)})
 		}
-		out = append(out, refusedDefaults(c, &federations.Items[i])...)
+		out = append(out, refusedDefaults(c, &c.federations[i])...)
 	}
 	for i := range policies.Items {
 		found, err := refusedPolicy(c, &policies.Items[i], members)
