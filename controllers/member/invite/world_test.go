@@ -27,6 +27,7 @@ import (
 	"github.com/causeway-mesh/causeway/federation/dataplane/table"
 	"github.com/causeway-mesh/causeway/federation/decide/routing"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/policystore"
 	"github.com/causeway-mesh/causeway/federation/reconcile"
 	"github.com/causeway-mesh/causeway/federation/trust/identity"
 	"github.com/causeway-mesh/causeway/federation/trust/identity/identitytest"
@@ -183,9 +184,14 @@ func (w *world) must(err error) {
 	}
 }
 
+// round repeats one that has lost a race for the store, as the controller's queue does.
 func (w *world) round() {
 	w.t.Helper()
-	_, err := w.inviter.Reconcile(w.t.Context(), ctrl.Request{})
+	var err error
+	controllertest.Await(w.t, "a round on a current state", func() bool {
+		_, err = w.inviter.Reconcile(w.t.Context(), ctrl.Request{})
+		return !errors.Is(err, policystore.ErrStale)
+	})
 	w.must(err)
 }
 
