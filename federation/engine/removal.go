@@ -19,6 +19,8 @@ var ErrMayNotRemove = errors.New("the removal is refused")
 type failedRemoval struct {
 	cluster federation.ClusterName
 	cause   string
+	// removed says that the failure came after the removal was written.
+	removed bool
 }
 
 // Drop says what of a removed author's values ends with it. The removing cluster inherits the rest.
@@ -30,9 +32,6 @@ type Drop struct {
 
 // RemoveCluster takes a cluster's name out of the federation for good. It is idempotent. drop is for an author that may have been compromised.
 func (au *author) RemoveCluster(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop) error {
-	// What is inherited must be read from a current state. But an author that keeps writing must not put
-	// off its own removal, so the last attempt does not insist on one.
-	const attempts, pause = 30, 100 * time.Millisecond
 	if store, err := au.store.writer(); err == nil && au.Removal(cluster).Obstacle == "" {
 		store.InheritRemovals(ctx, cluster)
 	}
@@ -42,29 +41,37 @@ func (au *author) RemoveCluster(ctx context.Context, cluster federation.ClusterN
 			dropped.Revoke = append(dropped.Revoke, v.Revocation())
 		}
 	}
-	err := au.removeCluster(ctx, cluster, reason, drop, true)
-	for left := attempts; left > 0 && errors.Is(err, policystore.ErrStale); left-- {
-		select {
-		case <-ctx.Done():
-			left = 0
-		case <-time.After(pause):
-			err = au.removeCluster(ctx, cluster, reason, drop, left > 1)
-		}
-	}
-	// The exporters' copies of the dropped residency rules end on a revocation. Without one, they stay as kept rules.
-	for left := attempts; err == nil && len(dropped.Revoke) > 0 && left > 0 && errors.Is(au.Amend(ctx, dropped), policystore.ErrStale); left-- {
-		select {
-		case <-ctx.Done():
-			left = 0
-		case <-time.After(pause):
+	// What is inherited must be read from a current state. But an author that keeps writing must not put
+	// off its own removal, so the last attempt does not insist on one.
+	err := repeatStale(ctx, func(last bool) error { return au.removeCluster(ctx, cluster, reason, drop, !last) })
+	removed := err == nil
+	if removed && len(dropped.Revoke) > 0 { // the exporters' copies of the dropped residency rules end only on a revocation
+		if err = repeatStale(ctx, func(bool) error { return au.Amend(ctx, dropped) }); err != nil {
+			err = fmt.Errorf("its residency rules stay as kept rules: %w", err)
 		}
 	}
 	if err == nil {
 		au.removal.Store(nil)
 	} else {
-		au.removal.Store(&failedRemoval{cluster, err.Error()})
+		au.removal.Store(&failedRemoval{cluster, err.Error(), removed})
 	}
 	return err
+}
+
+// repeatStale tries a write again, for 3 s, while the store has changed since it was read.
+func repeatStale(ctx context.Context, write func(last bool) error) error {
+	const repeats, pause = 30, 100 * time.Millisecond
+	for left := repeats; ; left-- {
+		err := write(left == 0)
+		if left == 0 || !errors.Is(err, policystore.ErrStale) {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(pause):
+		}
+	}
 }
 
 func (au *author) removeCluster(ctx context.Context, cluster federation.ClusterName, reason string, drop Drop, insist bool) error {
@@ -115,7 +122,7 @@ func (au *author) Removal(cluster federation.ClusterName) explain.Removal {
 	out := spec.Removal(stored.state, cluster)
 	out.Current = stored.current()
 	out.Values, out.Admitted = reconcile.Describe(spec.Estate(stored.state, au.admissions.signed(), cluster))
-	if failed := au.removal.Load(); failed != nil && failed.cluster == cluster && out.Removed == nil {
+	if failed := au.removal.Load(); failed != nil && failed.cluster == cluster && failed.removed == (out.Removed != nil) {
 		out.Failure = failed.cause
 	}
 	return out

@@ -150,6 +150,7 @@ func (s state) todo() (out []string) {
 	add(s.hadStoreMember, "The policy store has one member fewer: replace it with `causewayctl store grow`.")
 	add(s.dropsLate, "It was removed earlier, so --drop has changed nothing. See `causewayctl policy list` and `causewayctl status` for what\n"+
 		"    remains, and use `causewayctl policy delete` and `causewayctl cluster remove` for each.")
+	add(s.Failure != "", "It is removed, but %s. End them with `causewayctl policy delete`.", s.Failure)
 	add(s.inherited, "Its policies stay in force, and cannot be changed: see `causewayctl policy list`, and adopt or delete each.")
 	add(s.in(explain.RemovalIgnored) != "", "In %s, %s is no author or its CA is not trusted. Correct spec.authority.authors or spec.trustBundles there.",
 		s.in(explain.RemovalIgnored), s.Removed.Author)

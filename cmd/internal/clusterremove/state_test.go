@@ -42,7 +42,11 @@ func TestWhatIsAwaitedAndWhatIsLeftToDo(t *testing.T) {
 		"no author":      {change: func(s *state) { s.Enrolled = true }, awaited: "an author's operator", todo: "With an author's --context"},
 		"a store member": {change: func(s *state) { s.hadStoreMember = true }, todo: "store grow"},
 		"an inviter":     {change: func(s *state) { s.dependents = []string{"x"} }, todo: "The admissions of x have ended"},
-		"a late --drop":  {change: func(s *state) { s.dropsLate = true }, todo: "--drop has changed nothing"},
+		"a failed --drop": {
+			change: func(s *state) { s.Failure = "its residency rules stay as kept rules: no space" },
+			todo:   "but its residency rules stay as kept rules: no space. End them with `causewayctl policy delete`",
+		},
+		"a late --drop": {change: func(s *state) { s.dropsLate = true }, todo: "--drop has changed nothing"},
 		"a shared root": {
 			change: func(s *state) { s.TrustDomain, s.SharesDomainWith = "mesh.example.org", []string{"us", "ap"} },
 			todo:   "can still sign for us, ap",

@@ -81,7 +81,7 @@ func (c *Controller) Reconcile(ctx context.Context, _ ctrl.Request) (result ctrl
 		case errors.Is(failure, engine.ErrMayNotRemove):
 			err = errors.Join(err, c.refuse(ctx, f, cluster, failure))
 		case failure != nil:
-			log.FromContext(ctx).Info("a cluster's removal is not published yet, trying again", "cluster", cluster, "error", failure.Error())
+			log.FromContext(ctx).Info("a cluster's removal is not complete", "cluster", cluster, "error", failure.Error())
 			result.RequeueAfter = retry
 		}
 	}
