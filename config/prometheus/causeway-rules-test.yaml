@@ -122,6 +122,10 @@ tests:
       - {series: 'causeway_engine_relays{observer="a", peer="b", link="direct"}', values: "1x30"}
       - {series: 'causeway_engine_verdict_info{observer="a", peer="c", region="r", verdict="LinkDown", cause="BothDialOut"}', values: "1x30"}
       - {series: 'causeway_engine_relays{observer="a", peer="c", link="none"}', values: "0x30"}
+      - {series: 'causeway_engine_verdict_info{observer="a", peer="relayed", region="r", verdict="LinkDown", cause="BothDialOut"}', values: "1x30"}
+      - {series: 'causeway_engine_relays{observer="a", peer="relayed", link="none"}', values: "1x30"}
+      - {series: 'causeway_engine_verdict_info{observer="a", peer="stranded", region="r", verdict="LinkDown", cause="BothDialOut"}', values: "1x30"}
+      - {series: 'causeway_engine_relays{observer="a", peer="stranded", link="none"}', values: "1x5 0x25"}
       - {series: 'causeway_engine_verdict_info{observer="a", peer="e", region="r", verdict="ClusterDown", cause="NobodyReachesIt"}', values: "1x30"}
       - {series: 'causeway_engine_relays{observer="a", peer="e", link="none"}', values: "0x30"}
     promql_expr_test:
@@ -130,6 +134,7 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="b", region="r", verdict="LinkDown", cause="OthersReachIt"}', value: 1}
           - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="e", region="r", verdict="ClusterDown", cause="NobodyReachesIt"}', value: 1}
+          - {labels: 'ALERTS{alertname="CausewayPeerDead", alertstate="firing", severity="critical", observer="a", peer="stranded", region="r", verdict="LinkDown", cause="BothDialOut"}', value: 1}
 
   - name: verdicts
     interval: 5s

@@ -41,6 +41,10 @@ groups:
       - alert: CausewayPeerDead
         expr: |
           max by (observer, peer, region, verdict, cause) (causeway_engine_verdict_info{verdict=~"LinkDown|GatewayDown|ClusterDown", cause!="BothDialOut"}) == 1
+          or
+          max by (observer, peer, region, verdict, cause) (causeway_engine_verdict_info{cause="BothDialOut"}) == 1
+          and on (observer, peer) max by (observer, peer) (causeway_engine_relays) == 0
+          and on (observer, peer) max_over_time(causeway_engine_relays[1h]) > 0
         for: 10s
         labels: {severity: critical}
         annotations:
@@ -50,6 +54,7 @@ groups:
             calls fail until it is back, or you run `causewayctl promote`. For LinkDown, check the network between the two clusters; for
             GatewayDown, the gateway pods of {{ $labels.peer }}; for ClusterDown, the whole cluster. `causewayctl status` shows the full
             cause. If that begins with "reached via", a relay carries the calls that it may, and they need no promotion.
+            BothDialOut means that the two clusters have lost their last relay.
       - alert: CausewayPeerUnproved
         expr: max by (observer, peer, region, cause) (causeway_engine_verdict_info{verdict="Unknown", cause!="SelfSuspected"}) == 1
         for: 5m
