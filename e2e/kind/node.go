@@ -104,8 +104,10 @@ func (l *Lab) kindConfig(cluster string) (_ string, err error) {
 	if err := yaml.Unmarshal(text, &config); err != nil {
 		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
 	}
-	if config["containerdConfigPatches"], err = withRareStats(config["containerdConfigPatches"]); err != nil {
-		return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+	for section, patch := range map[string]string{"containerdConfigPatches": rareStats, "kubeadmConfigPatches": soleControlPlane} {
+		if config[section], err = prepend(patch, config[section]); err != nil {
+			return "", fmt.Errorf("reading %s: %w", l.cfg.KindConfig, err)
+		}
 	}
 	if !l.isDefault(cluster) {
 		config["nodes"] = []byte(`[{"role": "control-plane"}` + strings.Repeat(`, {"role": "worker"}`, l.cfg.Workers[cluster]) + `]`)
@@ -215,10 +217,16 @@ if [ -z "$reported" ]; then
 fi
 `
 
+// slackenTimers lets every timer of a node be 2 ms late, also in the pods that start later. Go's runtime polls every 20 µs
+// after each wake-up, which is a third of the CPU time of a quiet cluster.
+const slackenTimers = `
+for thread in /proc/[0-9]*/task/*; do echo 2000000 >/proc/${thread##*/}/timerslack_ns || [ ! -e $thread ]; done
+`
+
 // favourWorkloads lets a node's pods run before its control plane. In a real cluster that has cores of its own. Here
 // three of them share the gateways' cores, and a request would wait behind the status writes that a failover causes.
 func (l *Lab) favourWorkloads(ctx context.Context, cluster string) error {
-	_, err := l.Exec(ctx, cluster, "sh", "-c", raiseKubeProxy+lowerControlPlane)
+	_, err := l.Exec(ctx, cluster, "sh", "-c", raiseKubeProxy+lowerControlPlane+slackenTimers)
 	return err
 }
 
@@ -227,13 +235,20 @@ func (l *Lab) favourWorkloads(ctx context.Context, cluster string) error {
 const rareStats = `[plugins."io.containerd.cri.v1.runtime"]
 stats_collect_period = "1m"`
 
-// withRareStats returns kind's section "containerdConfigPatches", which may be empty, with rareStats before the others.
-func withRareStats(section json.RawMessage) (json.RawMessage, error) {
+// soleControlPlane spares the renewal of leases that nobody competes for, and the flushes of data that is thrown away.
+// On saturated cores a controller manager would also lose its lease, and restart.
+const soleControlPlane = `kind: ClusterConfiguration
+controllerManager: {extraArgs: {leader-elect: "false"}}
+scheduler: {extraArgs: {leader-elect: "false"}}
+etcd: {local: {extraArgs: {unsafe-no-fsync: "true"}}}`
+
+// prepend returns a list of patches in kind's configuration, which may be empty, with one more before the others.
+func prepend(patch string, section json.RawMessage) (json.RawMessage, error) {
 	var patches []string
 	if len(section) > 0 {
 		if err := json.Unmarshal(section, &patches); err != nil {
 			return nil, err
 		}
 	}
-	return json.Marshal(append([]string{rareStats}, patches...))
+	return json.Marshal(append([]string{patch}, patches...))
 }
