@@ -87,7 +87,7 @@ func etcdAcrossRegions(t *testing.T) {
 	for _, cluster := range clusters() {
 		// A member is ready only with a quorum, so its peers must find it before.
 		c.export(cluster, "etcd", "clusterIP: None, publishNotReadyAddresses: true, selector: {app: etcd}, ports: [{name: client, port: 2379}, {name: peer, port: 2380}]")
-		if err := lab.StartEtcd(t.Context(), cluster, c.namespace, hosts); err != nil {
+		if err := lab.StartEtcd(t.Context(), cluster, c.namespace, bin, hosts); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -27,8 +27,8 @@ func CurlImage() string { return tag("curl") }
 // AppImage is the image of e2e/app that BuildTestImages makes.
 func AppImage() string { return tag("app") }
 
-// testImages are what runs beside Causeway: the service and its load, an unmodified
-// curl and dig, and etcd and cert-manager's controllers as hack/build.sh builds them.
+// testImages are what runs beside Causeway in every story: the service and its load, an unmodified
+// curl, and cert-manager's controllers as hack/build.sh builds them.
 func testImages(ctx context.Context, bin string) ([]testImage, error) {
 	curl, err := exec.LookPath("curl")
 	if err != nil {
@@ -49,14 +49,9 @@ func testImages(ctx context.Context, bin string) ([]testImage, error) {
 			client.files[file] = file
 		}
 	}
-	dig, err := digImage(ctx, bin)
-	if err != nil {
-		return nil, err
-	}
 	return []testImage{
-		client, dig,
+		client,
 		{name: "app", files: map[string]string{"/app": filepath.Join(bin, "e2e-app")}, entrypoint: []string{"/app"}, user: "65532"},
-		{name: "etcd", files: map[string]string{"/etcd": filepath.Join(bin, "etcd")}, entrypoint: []string{"/etcd"}, user: "65532"},
 		{name: "cert-manager", files: map[string]string{"/controller": filepath.Join(bin, "cert-manager-controller")}, entrypoint: []string{"/controller"}, user: "65532"},
 	}, nil
 }

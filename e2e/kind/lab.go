@@ -104,13 +104,7 @@ func (l *Lab) cluster(ctx context.Context, name string, there bool) error {
 	if _, err := run(ctx, nil, "kind", append(args, "--config", config)...); err != nil {
 		return err
 	}
-	if err := errors.Join(l.nameContext(ctx, name), l.favourWorkloads(ctx, name), l.wire(ctx, name)); err != nil {
-		return err
-	}
-	// kind waits for the node alone.
-	_, err = run(ctx, nil, "kubectl", "--kubeconfig", l.kubeconfig(name), "--namespace", "kube-system",
-		"rollout", "status", "deployment/coredns", "--timeout=120s")
-	return err
+	return errors.Join(l.nameContext(ctx, name), l.favourWorkloads(ctx, name), l.wire(ctx, name))
 }
 
 // nameContext gives a cluster's context the cluster's name.
@@ -254,7 +248,7 @@ func (l *Lab) Collect(ctx context.Context, dir string) {
 const StoreContainer = "causeway-store"
 
 // InstallCertManager brings the prerequisite into every cluster: cert-manager's
-// kinds and its real controllers, without its webhook.
+// kinds and its real controllers, without its webhook. It also waits for the cluster's DNS, which New leaves starting.
 func (l *Lab) InstallCertManager(ctx context.Context, bin string) error {
 	var group errgroup.Group
 	for _, cluster := range l.cfg.Clusters {
@@ -266,7 +260,8 @@ func (l *Lab) InstallCertManager(ctx context.Context, bin string) error {
 				return err
 			}
 			_, err := l.Kubectl(ctx, cluster, "--namespace", "cert-manager", "rollout", "status", "deployment/cert-manager", "--timeout=90s")
-			return err
+			_, dns := l.Kubectl(ctx, cluster, "--namespace", "kube-system", "rollout", "status", "deployment/coredns", "--timeout=120s", "--request-timeout=0")
+			return errors.Join(err, dns)
 		})
 	}
 	return group.Wait()

@@ -131,7 +131,7 @@ func digAcrossFamilies(t *testing.T) {
 	}
 	for _, cluster := range clusters() {
 		server := s.imported(peerOf(cluster) + "-dns")
-		dig, err := lab.StartDig(ctx, cluster, "dig", server)
+		dig, err := lab.StartDig(ctx, cluster, "dig", server, bin)
 		if err != nil {
 			t.Fatal(err)
 		}

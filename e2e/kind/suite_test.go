@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/causeway-mesh/causeway/e2e/kind"
 	"github.com/causeway-mesh/causeway/e2e/load"
 )
@@ -128,11 +130,17 @@ func setUp(ctx context.Context) error {
 	began := time.Now()
 	step := func(what string) { fmt.Printf("[%5.1fs] %s\n", time.Since(began).Seconds(), what) }
 	step("the kind clusters " + strings.Join(clusters(), ", "))
-	if err := openLab(ctx, env("E2E_REUSE") != ""); err != nil {
+	var archives []string
+	var building errgroup.Group
+	building.Go(func() (err error) {
+		archives, err = prepareImages(ctx)
+		return err
+	})
+	if err := errors.Join(openLab(ctx, env("E2E_REUSE") != ""), building.Wait()); err != nil {
 		return err
 	}
 	step("images of Causeway and of the test pods")
-	if err := loadImages(ctx); err != nil {
+	if err := lab.Load(ctx, archives...); err != nil {
 		return err
 	}
 	step("cert-manager, the prerequisite")
@@ -170,10 +178,11 @@ func resume(ctx context.Context) error {
 	return err
 }
 
-func loadImages(ctx context.Context) error {
+// prepareImages gives the Docker engine the images that every cluster needs, and returns their archives.
+func prepareImages(ctx context.Context) ([]string, error) {
 	archives, err := kind.BuildTestImages(ctx, bin, out)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var ours []string
 	for _, dir := range []string{filepath.Join(bin, "images"), filepath.Join(bin, "previous", "images")} {
@@ -184,10 +193,7 @@ func loadImages(ctx context.Context) error {
 			ours = append(ours, filepath.Join(dir, name+"-amd64.tar"))
 		}
 	}
-	if err := kind.LoadIntoDocker(ctx, ours...); err != nil {
-		return err
-	}
-	return lab.Load(ctx, append(archives, ours...)...)
+	return append(archives, ours...), kind.LoadIntoDocker(ctx, ours...)
 }
 
 // openGuide reads a page that installs Causeway, and the pages that continue from it.

@@ -18,7 +18,7 @@ import (
 func digAcrossRegions(t *testing.T) {
 	c := newCase(t, "dig")
 	server := exportNameServers(c)
-	dig, err := lab.StartDig(within(t, 90*time.Second), consumer, unique("dig"), server)
+	dig, err := lab.StartDig(within(t, 90*time.Second), consumer, unique("dig"), server, bin)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -94,7 +94,10 @@ func (l *Lab) Probe(ctx context.Context, cluster, namespace, pod string, args ..
 
 // StartEtcd creates the StatefulSet "etcd" with one member, named after its cluster,
 // and does not wait for it. hosts has the DNS name of the member in each cluster.
-func (l *Lab) StartEtcd(ctx context.Context, cluster, namespace string, hosts map[string]string) error {
+func (l *Lab) StartEtcd(ctx context.Context, cluster, namespace, bin string, hosts map[string]string) error {
+	if err := l.loadProgram(ctx, cluster, "etcd", filepath.Join(bin, "etcd")); err != nil {
+		return err
+	}
 	var members []string
 	for name, host := range hosts {
 		members = append(members, name+"=http://"+host+":2380")
@@ -167,10 +170,15 @@ func (l *Lab) loadProgram(ctx context.Context, cluster, name, path string) error
 	for _, file := range append(libraries, loader...) {
 		image.files[file] = file
 	}
-	if err := image.build(ctx, filepath.Join(l.cfg.Dir, name)); err != nil {
-		return fmt.Errorf("building image %s: %w", name, err)
+	return l.loadImage(ctx, cluster, image)
+}
+
+// loadImage builds an image, and loads it into a cluster's first node.
+func (l *Lab) loadImage(ctx context.Context, cluster string, image testImage) error {
+	if err := image.build(ctx, filepath.Join(l.cfg.Dir, image.name)); err != nil {
+		return fmt.Errorf("building image %s: %w", image.name, err)
 	}
-	_, err = run(ctx, nil, "kind", "load", "docker-image", tag(name), "--name", Prefix+cluster, "--nodes", Node(cluster))
+	_, err := run(ctx, nil, "kind", "load", "docker-image", tag(image.name), "--name", Prefix+cluster, "--nodes", Node(cluster))
 	return err
 }
 
@@ -214,7 +222,14 @@ spec:%s
 }
 
 // StartDig runs a pod in which dig asks a server over UDP five times a second.
-func (l *Lab) StartDig(ctx context.Context, cluster, name, server string) (*Load, error) {
+func (l *Lab) StartDig(ctx context.Context, cluster, name, server, bin string) (*Load, error) {
+	image, err := digImage(ctx, bin)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.loadImage(ctx, cluster, image); err != nil {
+		return nil, err
+	}
 	return l.startClient(ctx, cluster, name, fmt.Sprintf(`%s
         image: %s
         args: [repeat, -every, 200ms, "%s"]`, small(), tag("dig"), strings.Join(digArgs(server, "+notcp"), `", "`)))
