@@ -19,8 +19,13 @@ fi
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 # The race detector needs cgo. A test that builds programs itself does so without, and finds their dependencies compiled.
 export CGO_ENABLED=0
+package=${PWD#"$root"/}
+# Tests that weigh no memory collect garbage less often, and so do the commands that they run. That halves the cost of a kubectl.
+case $package in gateway* | e2e/siege | federation/gossip*) ;; *) export GOGC=${GOGC:-300} ;; esac
+# Go's runtime polls every 20 µs after each wake-up. Timers that may be 1 ms late save a third of a quiet server's CPU time.
+case $package in apis/* | controllers* | cmd/internal/* | e2e/mesh | e2e/faults | e2e/internal/compat | e2e/internal/restore) echo 1000000 >/proc/self/timerslack_ns ;; esac
 # API servers keep the cores busy, and their tests check no times. They give way to the tests that do, except the longest.
-case ${PWD#"$root"/} in cmd/internal/install) ;; apis/* | controllers* | cmd/internal/* | cmd/causewayctl) set -- nice -n 5 "$@" ;; esac
+case $package in cmd/internal/install) ;; apis/* | controllers* | cmd/internal/* | cmd/causewayctl) set -- nice -n 5 "$@" ;; esac
 # In the background, so that signals can be passed on: `go test` asks a binary that hangs outside any test for its stacks.
 (trap - INT QUIT && exec "$@") &
 binary=$!
@@ -29,6 +34,6 @@ await() { until wait $binary; status=$?; ! kill -0 $binary 2>/dev/null; do :; do
 took=$(mktemp)
 LC_ALL=C TIMEFORMAT='%R %U %S'
 { time await; } 2>"$took"
-LC_ALL=C awk -v package="${PWD#"$root"/}" 'END { print $1, $2 + $3, package }' "$took" >>"${TEST_TIMES:-/dev/null}"
+LC_ALL=C awk -v package="$package" 'END { print $1, $2 + $3, package }' "$took" >>"${TEST_TIMES:-/dev/null}"
 rm -f "$took"
 exit "$status"
