@@ -10,7 +10,7 @@ SHARED_FLAGS := -trimpath -buildvcs=false -vet=off
 export GOFLAGS := $(strip $(filter-out $(SHARED_FLAGS),$(GOFLAGS)) $(SHARED_FLAGS))
 # See internal/testneed. Only the targets that list what they have left out may skip a test for want of something.
 export E2E_STORIES := 1
-ifeq ($(filter test unit race stress,$(MAKECMDGOALS)),)
+ifeq ($(filter test unit unit-packages race stress,$(MAKECMDGOALS)),)
 export NO_SKIPS ?= 1
 endif
 
@@ -117,7 +117,10 @@ clean: ## remove bin/ and out/
 RUN_TWICE := $(PKG)/federation/gossip $(PKG)/federation/sim
 .PHONY: unit
 unit: assets optional-prometheus ## only the unit and API server tests of `make test`
-	@$(if $(RACE),$(MAKE) --no-print-directory --jobs 2 --keep-going race installer-test)
+	@$(MAKE) --no-print-directory --jobs 2 --keep-going $(if $(RACE),installer-test) unit-packages
+
+.PHONY: unit-packages
+unit-packages: $(if $(RACE),race)
 	@hack/skips.sh hack/test.sh "$(call waiting_first,$(filter-out $(INSTALLER) $(if $(RACE),$(filter-out $(RUN_TWICE),$(CONCURRENT))),$(UNIT)))" $(call PACKAGES_AT_ONCE,6) -timeout 15m -skip '$(SIM_TARGETS)'
 	@$(if $(RACE),hack/test.sh '$(filter $(CONCURRENT),$(PKG)/gateway $(PKG)/gateway/tunnel)' -timeout 20m -run 'Slowloris|LossIsNotDeath|KeepsToItsAllocations')
 
