@@ -228,6 +228,11 @@ upgrade-test: packaging-tools build ## install the latest release, upgrade, roll
 	@hack/previous.sh --binaries && hack/previous-installer.sh && hack/gitops-tools.sh
 	@hack/test.sh ./cmd/internal/install -tags upgrades -count=1 $(VERBOSITY) -timeout 15m -run '^TestEveryTool$(if $(RUN),/$(RUN))'
 
+# Neither checks a time, and each keeps one core busy.
+.PHONY: compat-and-upgrades
+compat-and-upgrades: ## `make compat` and `make upgrade-test` side by side
+	@$(MAKE) --no-print-directory --jobs 2 --keep-going --output-sync=target compat upgrade-test
+
 # KIND_NODE_IMAGE and KIND_CONFIG go to kind; E2E_EXEC goes before the test, for an engine in a network
 # namespace of its own; E2E_KEEP=1 leaves the clusters up, E2E_REUSE=1 takes those that are. docs/design/testing.md has the rest.
 # A kind lab's kubectl comes first: it has the version of the lab's clusters, and a prebuilt one in bin/ is older.

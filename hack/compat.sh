@@ -61,6 +61,6 @@ for commit in $(cut -d ' ' -f 1 hack/releases); do
   unpack "$commit"
 done
 [ -n "${SHORT:-}" ] || build "$commit"
-# The checks read metrics from the docs; these tests hold the docs to what the binaries register.
-go test ./cmd/causeway-operator ./cmd/causeway-gateway -run '^TestPageOfMetrics'
-go test -tags compat -count=1 -parallel 8 -timeout 15m ./$checks ${SHORT:+-short} "$@"
+# The checks read metrics from the docs; these tests hold the docs to what the binaries register. `make test` has run them in CI.
+[ -n "${SHORT:-}" ] || go test ./cmd/causeway-operator ./cmd/causeway-gateway -run '^TestPageOfMetrics'
+hack/test.sh ./$checks -tags compat -count=1 -parallel 8 -timeout 15m ${SHORT:+-short} "$@"

@@ -23,8 +23,8 @@ func TestCIChoosesAnEngineAndListsWhatItSkips(t *testing.T) {
 		"the lab's socket":          {root + "export DOCKER_HOST=unix://$PWD/kindlab/docker.sock; ", "lab", ""},
 		"the lab without root":      {user + noEngine, "", "debian_packages," + kindStages},
 		"no MkDocs":                 {root + "echo 'exit 1' >>hack/docs/mkdocs.sh; ", "stock", "await docs"},
-		"a shallow clone":           {root + noLab + "echo 0123456789012345678901234567890123456789 0.1.0 >hack/releases; ", "", "make compat SHORT=1,await tools,make upgrade-test,make e2e-kind SHORT=1"},
-		"a tarball":                 {root + noLab + "rm -rf .git; ", "", "make compat SHORT=1,await lint,await lint-workflows,await tools,make upgrade-test,make verify,make e2e-kind SHORT=1"},
+		"a shallow clone":           {root + noLab + "echo 0123456789012345678901234567890123456789 0.1.0 >hack/releases; ", "", "await tools,make compat-and-upgrades SHORT=1,make e2e-kind SHORT=1"},
+		"a tarball":                 {root + noLab + "rm -rf .git; ", "", "await lint,await lint-workflows,await tools,make compat-and-upgrades SHORT=1,make verify,make e2e-kind SHORT=1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := withStubbedCI(t)
