@@ -23,7 +23,8 @@ package=${PWD#"$root"/}
 # Tests that weigh no memory collect garbage less often, and so do the commands that they run. That halves the cost of a kubectl.
 case $package in gateway* | e2e/siege | federation/gossip*) ;; *) export GOGC=${GOGC:-300} ;; esac
 # Go's runtime polls every 20 µs after each wake-up. Timers that may be 1 ms late save a third of a quiet server's CPU time.
-case $package in apis/* | controllers* | cmd/internal/* | e2e/mesh | e2e/faults | e2e/internal/compat | e2e/internal/restore) echo 1000000 >/proc/self/timerslack_ns ;; esac
+# Process clusters keep exact timers, because their links are emulated.
+case $package in apis/* | controllers* | cmd/internal/* | e2e/internal/compat | e2e/internal/restore) echo 1000000 >/proc/self/timerslack_ns ;; esac
 # API servers keep the cores busy, and their tests check no times. They give way to the tests that do, except the longest.
 case $package in cmd/internal/install) ;; apis/* | controllers* | cmd/internal/* | cmd/causewayctl) set -- nice -n 5 "$@" ;; esac
 # In the background, so that signals can be passed on: `go test` asks a binary that hangs outside any test for its stacks.
