@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"github.com/causeway-mesh/causeway/e2e/internal/accident"
 	"github.com/causeway-mesh/causeway/e2e/internal/story"
 	"github.com/causeway-mesh/causeway/e2e/testbed"
@@ -60,10 +62,8 @@ func (p *historyPlayer) perform(ctx context.Context, act accident.Act) error {
 	case accident.AddClaim:
 		return p.rollOutClaim(ctx, c)
 
-	case accident.Refuse, accident.Admit:
-		return p.applyAccess(ctx, "")
-	case accident.RefuseWithBadEntry:
-		return p.applyAccess(ctx, ", {clusters: [ap-south]}")
+	case accident.Refuse, accident.Omit, accident.RefuseWithBadEntry, accident.Admit:
+		return p.applyAccess(ctx, act.Op)
 	case accident.Isolate:
 		return p.object(owner, "/apis/networking.k8s.io/v1", "networkpolicies", accidentService).apply(ctx,
 			"{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: "+accidentService+"}, spec: {podSelector: {}, ingress: [{from: [{podSelector: {}}]}]}}")
@@ -146,19 +146,22 @@ func (p *historyPlayer) deleteNamespaces(ctx context.Context) (err error) {
 	return err
 }
 
-// applyAccess admits the clusters that the state does not refuse. The others get a rule that the test's clients do not
-// match: without any rule they would lose the import, and their calls would never meet a gateway.
-func (p *historyPlayer) applyAccess(ctx context.Context, moreRules string) error {
+// applyAccess admits the clusters that the state does not refuse. Except for Omit, the others get a rule that the test's
+// clients do not match: without any rule they lose the import, and their calls never meet a gateway.
+func (p *historyPlayer) applyAccess(ctx context.Context, op accident.Op) error {
 	var rules []string
 	for _, c := range accident.Clusters() {
-		if p.state.Refused.Has(c) {
-			rules = append(rules, fmt.Sprintf("{clusters: [%s], callers: [{namespace: auditors}]}", c))
-		} else {
+		if !p.state.Refused.Has(c) {
 			rules = append(rules, fmt.Sprintf("{clusters: [%s]}", c))
+		} else if op != accident.Omit {
+			rules = append(rules, fmt.Sprintf("{clusters: [%s], callers: [{namespace: auditors}]}", c))
 		}
 	}
+	if op == accident.RefuseWithBadEntry {
+		rules = append(rules, "{clusters: [ap-south]}")
+	}
 	if err := p.accessPolicy().apply(ctx, fmt.Sprintf("{apiVersion: federation.causeway.dev/v1alpha1, kind: AccessPolicy, metadata: {name: %[1]s}, spec: {services: [%[1]s], allow: [%[2]s]}}",
-		accidentService, strings.Join(rules, ", ")+moreRules)); err != nil {
+		accidentService, strings.Join(rules, ", "))); err != nil {
 		return err
 	}
 	return p.accessPolicy().awaitReported(ctx)
@@ -218,6 +221,20 @@ func (p *historyPlayer) awaitAnswer(ctx context.Context, from, by accident.Clust
 		}
 		return ""
 	})
+}
+
+// awaitSecondVerdict waits until the standby, now an author, has judged its refused promotion again. If it accepts it, the
+// calls go on until they show the standby serving.
+func (p *historyPlayer) awaitSecondVerdict(ctx context.Context) error {
+	policy, accepted := p.routingPolicy(accident.Standby, accidentService), false
+	err := policy.await(ctx, "a new verdict", func(o *objectStatus) bool {
+		accepted = o != nil && meta.IsStatusConditionTrue(o.Status.Conditions, "Accepted")
+		return o == nil || accepted || o.reason("Accepted") != "Forbidden" && meta.IsStatusConditionFalse(o.Status.Conditions, "Accepted")
+	})
+	if err != nil || !accepted {
+		return err
+	}
+	return p.awaitAnswer(ctx, accident.Standby, accident.Standby)
 }
 
 // promotePastClients wants a refusal that names the remedy. After a promotion that succeeds, the record finds the standby serving.

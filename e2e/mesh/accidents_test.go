@@ -101,7 +101,10 @@ func (r *accidentRound) play(t *testing.T) {
 	phase(accident.Setup)
 	event("the store is backed up", func() { r.store(t, "sha256", "backup", backup) })
 	phase(accident.BeforeNewAuthor)
-	event("the standby becomes an author", func() { r.setAuthors(t, accident.Author, accident.Standby) })
+	event("the standby becomes an author", func() {
+		r.setAuthors(t, accident.Author, accident.Standby)
+		r.each(t, func(p *historyPlayer) error { return p.awaitSecondVerdict(ctx) })
+	})
 	phase(accident.AfterNewAuthor)
 	leaders := r.tableEpochs(t, nil)
 	phase(accident.BeforeCrash)

@@ -57,6 +57,7 @@ const (
 // These add a restriction.
 const (
 	Refuse                 Op = "the AccessPolicy stops admitting %s"
+	Omit                   Op = "the AccessPolicy has no rule for %s"
 	RefuseWithBadEntry     Op = "the AccessPolicy stops admitting %s, and gains an unknown cluster"
 	Isolate                Op = "a NetworkPolicy isolates the owner's pods"
 	Deny                   Op = "a RoutingPolicy denies %s"

@@ -21,7 +21,8 @@ func Fixed() []History {
 		history("the author's namespace goes", Stateless).in(BeforeNewAuthor, Act{Deny, Standby}, Act{DeleteNamespace, Author}).
 			in(AfterRestore, Act{EndKeptResidency, Author}),
 		history("an export with residency goes", Stateless).in(BeforeNewAuthor, Act{DenyByAnnotation, Author}, Act{Unexport, Owner}),
-		history("a crash follows an AccessPolicy", Stateless).in(BeforeCrash, Act{Refuse, Standby}),
+		// Calls show Refuse only after the 3 s for which a gateway tries to identify them, and the crash must come sooner.
+		history("a crash follows an AccessPolicy", Stateless).in(BeforeCrash, Act{Omit, Standby}),
 		history("a crash follows a residency rule", Stateless).in(BeforeCrash, Act{DenyByAnnotation, Standby}),
 		history("a NetworkPolicy closes only the owner", Stateless).in(BeforeNewAuthor, Act{Op: Isolate}),
 

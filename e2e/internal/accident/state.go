@@ -106,7 +106,7 @@ func (s State) Expects(from, to Cluster) bool {
 // Allows reports whether an act is possible in a phase, and whether the model knows its outcome.
 func (s State) Allows(a Act, phase Phase) bool {
 	c := a.Cluster
-	quick := []Op{Refuse, Deny, DenyByAnnotation, Unexport, DeleteExportThenPolicy}
+	quick := []Op{Refuse, Omit, Deny, DenyByAnnotation, Unexport, DeleteExportThenPolicy}
 	if (phase == BeforeCrash || phase == AtCrash) && !slices.Contains(quick, a.Op) {
 		return false
 	}
@@ -141,7 +141,7 @@ func (s State) Allows(a Act, phase Phase) bool {
 		return s.Allows(Act{Op: DeleteExportThenPolicy}, phase) && !s.isolated && !s.paused
 	case LosePods:
 		return s.Workload == Stateless && s.Exports == only(Owner)|only(Standby) && owns && unrestricted && !s.ordered && !s.fenced
-	case Refuse:
+	case Refuse, Omit:
 		return owns && visible && s.Refused|only(c) != everybody
 	case RefuseWithBadEntry:
 		return owns && visible && s.Refused|only(c) != everybody && s.hasAccessPolicy
@@ -211,7 +211,7 @@ func (s State) After(a Act) State {
 		s.podless = only(Owner)
 	case AddClaim: // from the first one on, the standby has data that the owner lacks
 		s.claims, s.podless, s.closed = s.claims|only(c), s.podless&^only(c), only(Owner)
-	case Refuse, RefuseWithBadEntry:
+	case Refuse, Omit, RefuseWithBadEntry:
 		s.Refused |= only(c)
 		s.hasAccessPolicy = true
 	case Isolate:
