@@ -339,8 +339,8 @@ accidents: assets build ## play ROUNDS= (5) sets of histories of deletions, refu
 	@go test -count=1 -v -timeout 2h ./e2e/mesh -run '^TestPolicy$$/^no_accident' -args -accident-seed $(or $(SEED),$$RANDOM) -accident-rounds $(or $(ROUNDS),5) -accident-histories 20
 
 .PHONY: accident-mutants
-accident-mutants: assets build ## break operators and gateways on purpose, and check that those histories catch each change; RUN= selects
-	@go test -count=1 -v -timeout 3h ./e2e/internal/accident -run '^TestBrokenOperatorsAndGatewaysAreCaught$$$(if $(RUN),/$(RUN))' -args -mutants
+accident-mutants: assets build ## break operators and gateways on purpose, and check that those histories catch each change; RUN=group_1 selects
+	@go test -count=1 -v -timeout 1h ./e2e/internal/accident -run 'AreCaught$$$(if $(RUN),/$(RUN))' -args -mutants
 
 .PHONY: siege-memory
 siege-memory: build ## overload a gateway in a memory cgroup (version 1, as root) for FOR= (10m)
