@@ -18,9 +18,8 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -103,22 +102,25 @@ func (a Author) withdraw(ctx context.Context, key string) error {
 	return a.annotate(ctx, key, "")
 }
 
-// annotate sets an annotation of the MeshFederation; "" deletes it.
+// annotate sets an annotation of the MeshFederation; "" deletes it. The patch names nothing else, so it cannot
+// conflict with the operator's writes or with other commands.
 func (a Author) annotate(ctx context.Context, key, value string) error {
-	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
-		f, err := removal.InForce(ctx, a.Kube)
-		if err != nil {
-			return err
-		}
-		after := f.DeepCopy()
-		if metav1.SetMetaDataAnnotation(&after.ObjectMeta, key, value); value == "" {
-			delete(after.Annotations, key)
-		}
-		if err := a.Kube.Patch(ctx, after, client.MergeFromWithOptions(f, client.MergeFromWithOptimisticLock{})); err != nil {
-			return fmt.Errorf("annotating MeshFederation %s: %w", f.Name, err)
-		}
-		return nil
-	})
+	f, err := removal.InForce(ctx, a.Kube)
+	if err != nil {
+		return err
+	}
+	annotations := map[string]*string{key: nil}
+	if value != "" {
+		annotations[key] = &value
+	}
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": annotations}})
+	if err != nil {
+		return err
+	}
+	if err := a.Kube.Patch(ctx, f, client.RawPatch(types.MergePatchType, patch)); err != nil {
+		return fmt.Errorf("annotating MeshFederation %s: %w", f.Name, err)
+	}
+	return nil
 }
 
 func (a Author) awaitAnswer(ctx context.Context, key string) error {

@@ -2,9 +2,11 @@ package policyadopt_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
@@ -12,6 +14,7 @@ import (
 	"github.com/causeway-mesh/causeway/cmd/internal/authortest"
 	"github.com/causeway-mesh/causeway/cmd/internal/policyadopt"
 	"github.com/causeway-mesh/causeway/controllers/controllertest"
+	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
@@ -31,6 +34,30 @@ func refusesDeletion(t *testing.T, in *authortest.Cluster, target policyadopt.Ta
 	t.Helper()
 	out, _ := in.Run(func(ctx context.Context, a amend.Author) error { return policyadopt.Delete(ctx, a, target, true) })
 	authortest.Says(t, out, "nothing was deleted", why)
+}
+
+// restless changes the object before each patch, as an operator does that writes its status all the time.
+type restless struct{ client.Client }
+
+func (c restless) Patch(ctx context.Context, o client.Object, patch client.Patch, opts ...client.PatchOption) error {
+	touch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"labels":{"after":%q}}}`, o.GetResourceVersion()))
+	if err := c.Client.Patch(ctx, o.DeepCopyObject().(client.Object), touch); err != nil {
+		return err
+	}
+	return c.Client.Patch(ctx, o, patch, opts...)
+}
+
+func TestARequestLosesNoRaceWithOtherWriters(t *testing.T) {
+	t.Parallel()
+	w := authortest.New(t, kube)
+	out, err := w.West.Run(func(ctx context.Context, a amend.Author) error {
+		a.Kube = restless{a.Kube}
+		_, err := a.Amend(ctx, federation.Amendment{Revoke: []federation.Revocation{{Origin: "eu-west", Namespace: "shop", Name: "db"}}})
+		return err
+	})
+	if err != nil {
+		t.Error(out)
+	}
 }
 
 func TestAnAdoptionLoosensNothing(t *testing.T) {
