@@ -18,17 +18,17 @@ const (
 )
 
 // catchUp is readAll for a client that has missed changes, and misses nothing else: the store has
-// forgotten them, or an earlier process has kept what was before. It lists the keys of store id
+// forgotten them, or an earlier process has kept what was before. It lists the keys of the observed store
 // with their revisions, and reads only what it does not have as it is there. Who is trusted has
 // not changed by that.
-func (w *watcher) catchUp(ctx context.Context, client *clientv3.Client, cause string, id uint64) error {
+func (w *watcher) catchUp(ctx context.Context, client *clientv3.Client, cause string, got observation) error {
 	w.metrics.relists.WithLabelValues(cause).Inc()
 	began := time.Now()
-	there, at, err := w.list(ctx, client, id, etcdclient.NewBatch(keysAtOnce), clientv3.WithKeysOnly())
+	there, at, err := w.list(ctx, client, got.id, etcdclient.NewBatch(keysAtOnce), clientv3.WithKeysOnly())
 	if err != nil {
 		return err
 	}
-	if err := w.mirror.compare(there.items, id, at); err != nil {
+	if err := w.mirror.compare(there.items, got.id, at); err != nil {
 		return err
 	}
 	var missing []string
@@ -37,14 +37,14 @@ func (w *watcher) catchUp(ctx context.Context, client *clientv3.Client, cause st
 			missing = append(missing, i.key)
 		}
 	}
-	found, err := w.values(ctx, client, id, missing, at)
+	found, err := w.values(ctx, client, got.id, missing, at)
 	if err != nil {
 		return err
 	}
 	w.mirror.takeAll(there.listed, found.items)
 	w.mirror.leftOut(there)
 	w.mirror.leftOut(found)
-	w.readUpTo(at, began)
+	w.readUpTo(got, false, at, began)
 	return nil
 }
 

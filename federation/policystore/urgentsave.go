@@ -13,9 +13,9 @@ import (
 
 const (
 	// urgentSaveTimeout bounds how long a restriction waits for its save. A slow API server must not keep it out of force.
-	urgentSaveTimeout = 500 * time.Millisecond
-	// urgentSaveBurst is how many restrictions in a row are saved before they apply. After that it is one for each
-	// keepPause, and the others are saved within that pause. Each save rewrites the whole copy.
+	urgentSaveTimeout = 2 * time.Second
+	// urgentSaveBurst is how many restrictions in a row get a save of their own. After that there is one save for each
+	// keepPause, which the restrictions of that pause share. Each save rewrites the whole copy.
 	urgentSaveBurst = 16
 )
 
@@ -35,6 +35,9 @@ type saveRequest struct {
 func newUrgentSaves() *urgentSaves {
 	return &urgentSaves{budget: rate.NewLimiter(rate.Every(keepPause), urgentSaveBurst), requests: make(chan saveRequest)}
 }
+
+// reserve takes a save from the budget, and returns how long it has to wait.
+func (u *urgentSaves) reserve() time.Duration { return u.budget.Reserve().Delay() }
 
 // await returns when the mirror, whose State is st, has been saved, or after urgentSaveTimeout.
 func (u *urgentSaves) await(st *State) {

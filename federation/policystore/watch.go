@@ -36,8 +36,10 @@ type watcher struct {
 	refiller *refiller
 	// saves is nil unless a persister runs.
 	saves *urgentSaves
-	// following is set while the watch stands. During a full read the history may still be that of another store.
-	following bool
+	// withheld runs while the mirror has changes that the State lacks.
+	withheld <-chan time.Time
+	// unsaved says that one of those is a restriction. Until it is published, the State is not current.
+	unsaved bool
 
 	wakePresence signal
 	// snapshots are the persister's and the writer's requests; each is answered on the channel that it brings,
@@ -81,13 +83,29 @@ func (w *watcher) run(ctx context.Context, client *clientv3.Client) {
 
 // publish makes the mirror's content the State. A new restriction is saved first, so that a process that starts
 // without the store knows every restriction that this one has applied.
-func (w *watcher) publish() {
+func (w *watcher) publish() { w.publishOrWithhold(func() time.Duration { return 0 }) }
+
+// publishPaced is publish for a change from the watch. Once the budget of saves is used up, a restriction waits for
+// the next save, and so does every change after it.
+func (w *watcher) publishPaced() {
+	if !w.unsaved {
+		w.publishOrWithhold(w.saves.reserve)
+	}
+}
+
+// publishOrWithhold calls delay only if there is something to save.
+func (w *watcher) publishOrWithhold(delay func() time.Duration) {
 	was := w.view.load()
 	st, presenceEvents := w.mirror.nextState()
 	urgent := w.saves != nil && restricts(&was.state, &st, w.cluster)
-	if urgent && w.following && w.saves.budget.Allow() {
+	if urgent {
+		if wait := delay(); wait > 0 {
+			w.mirror.presenceEvents, w.withheld, w.unsaved = presenceEvents, time.After(wait), true
+			return
+		}
 		w.meanwhile(func() { w.saves.await(&st) })
 	}
+	w.withheld, w.unsaved = nil, false
 	if w.view.publish(st, presenceEvents); urgent {
 		w.view.rulesChanged.notify()
 	}
@@ -117,15 +135,13 @@ func (w *watcher) session(ctx context.Context, client *clientv3.Client) error {
 		if err = w.refiller.refill(ctx, client, int64(got.accepted.Revision)); err != nil {
 			return err
 		}
-		if err = w.readAll(ctx, client, "rewound", got.id); err == nil {
-			w.detector.adopt(got, w.mirror.reached)
-		}
+		err = w.readAll(ctx, client, "rewound", got)
 	case !w.view.load().synced && (!w.view.state().Kept || w.history.known().id != got.id):
-		err = w.readAll(ctx, client, "start", got.id)
+		err = w.readAll(ctx, client, "start", got)
 	case !w.view.load().synced: // an earlier process has read the rest
-		err = w.catchUp(ctx, client, "start", got.id)
+		err = w.catchUp(ctx, client, "start", got)
 	case how == doubtful:
-		err = w.catchUp(ctx, client, "compacted", got.id)
+		err = w.catchUp(ctx, client, "compacted", got)
 	}
 	if err != nil {
 		return err
@@ -137,9 +153,9 @@ func (w *watcher) session(ctx context.Context, client *clientv3.Client) error {
 		err = w.follow(ctx, client, first)
 		switch {
 		case errors.Is(err, rpctypes.ErrCompacted):
-			err = w.catchUp(ctx, client, "compacted", got.id)
+			err = w.catchUp(ctx, client, "compacted", got)
 		case errors.Is(err, errTrust):
-			err = w.readAll(ctx, client, "trust", got.id)
+			err = w.readAll(ctx, client, "trust", got)
 		}
 		if err != nil {
 			return err
@@ -147,25 +163,25 @@ func (w *watcher) session(ctx context.Context, client *clientv3.Client) error {
 	}
 }
 
-// readAll reads everything of store id at one revision and turns the replica into it:
+// readAll reads everything of the observed store at one revision and turns the replica into it:
 // what stayed is never absent in between.
-func (w *watcher) readAll(ctx context.Context, client *clientv3.Client, cause string, id uint64) error {
+func (w *watcher) readAll(ctx context.Context, client *clientv3.Client, cause string, got observation) error {
 	w.metrics.relists.WithLabelValues(cause).Inc()
 	trust := w.mirror.lookAgain()
 	began := time.Now()
-	found, at, err := w.list(ctx, client, id, etcdclient.NewBatch(etcdclient.PageSize))
+	found, at, err := w.list(ctx, client, got.id, etcdclient.NewBatch(etcdclient.PageSize))
 	if err != nil {
 		return err
 	}
 	if cause == "rewound" { // a person has accepted what is older
 		w.mirror.replica.undate()
-	} else if err := w.mirror.compare(found.items, id, at); err != nil {
+	} else if err := w.mirror.compare(found.items, got.id, at); err != nil {
 		return err
 	}
 	w.mirror.takeAll(found.listed, found.items)
 	w.mirror.leftOut(found)
 	w.mirror.trust = trust
-	w.readUpTo(at, began)
+	w.readUpTo(got, cause == "rewound", at, began)
 	return nil
 }
 
@@ -197,9 +213,13 @@ func itemOf(kv *mvccpb.KeyValue) item {
 }
 
 // readUpTo ends a read of everything at a revision, which began at a moment: what it has found
-// is the State now, and the client's memory of this store.
-func (w *watcher) readUpTo(at int64, began time.Time) {
+// is the State now, and the client's memory of this store. The history comes first, because it is saved with a restriction.
+func (w *watcher) readUpTo(got observation, accepted bool, at int64, began time.Time) {
 	w.mirror.finishRead(uint64(at)) //nolint:gosec // never negative
+	if accepted {
+		w.detector.adopt(got, w.mirror.reached)
+	}
+	w.history.confirm(got)
 	w.publish()
 	w.proven(began)
 }
@@ -214,22 +234,19 @@ func (w *watcher) follow(ctx context.Context, client *clientv3.Client, pending p
 	if err != nil {
 		return err
 	}
-	w.following = true
-	defer func() { w.following = false }()
 	heads := make(chan proof)     // the prover sends until ctx ends; we receive
 	failed := make(chan error, 2) // both goroutines send once, when they end
 	var running sync.WaitGroup
 	running.Go(func() { failed <- f.receive(ctx) })
 	running.Go(func() { failed <- w.prove(ctx, client, f, heads) })
 	defer func() { cancel(); running.Wait() }()
-	var soon <-chan time.Time // runs while nothing but presence is new since the last State
 	defer func() {
-		if soon != nil {
+		if w.withheld != nil {
 			w.publish()
 		}
 	}()
 	for {
-		if pending.revision != 0 && w.mirror.reached >= pending.revision {
+		if pending.revision != 0 && w.mirror.reached >= pending.revision && !w.unsaved {
 			w.proven(pending.asked)
 			pending = proof{}
 		}
@@ -244,7 +261,7 @@ func (w *watcher) follow(ctx context.Context, client *clientv3.Client, pending p
 			answer <- w.mirror.snapshot()
 		case pending = <-heads:
 			if w.mirror.settle() { // the settings may have made a record's signer an author
-				w.publish()
+				w.publishPaced()
 			}
 		case resp := <-f.answers:
 			weight, err := w.mirror.apply(resp)
@@ -252,14 +269,12 @@ func (w *watcher) follow(ctx context.Context, client *clientv3.Client, pending p
 			case err != nil:
 				return err
 			case weight >= drillRun:
-				w.publish()
-				soon = nil
-			case weight == presence && soon == nil:
-				soon = time.After(presencePause)
+				w.publishPaced()
+			case weight == presence && w.withheld == nil:
+				w.withheld = time.After(presencePause)
 			}
-		case <-soon:
+		case <-w.withheld:
 			w.publish()
-			soon = nil
 		}
 	}
 }
