@@ -42,26 +42,40 @@ type refiller struct {
 // refill is called before an accepted store is taken over; accepted is its revision when it was.
 func (r *refiller) refill(ctx context.Context, client *clientv3.Client, accepted int64) error {
 	missing, err := r.missing(ctx, client, accepted)
-	if err != nil || len(missing) == 0 {
+	if err != nil {
 		return err
 	}
-	r.log.Warn("waiting for clusters to write their data back to the accepted policy store; the last known data stays in force meanwhile", "missing", missing)
+	if len(missing) > 0 {
+		r.log.Warn("waiting for clusters to write their data back to the accepted policy store; the last known data stays in force meanwhile", "missing", missing)
+	}
 	if slices.Contains(missing, r.cluster) {
 		if err := r.republish(ctx, client, accepted); err != nil {
 			return err
 		}
 	}
-	timeout := time.NewTimer(refillTimeout)
-	defer timeout.Stop()
-	for {
-		if missing, err = r.missing(ctx, client, accepted); err != nil || len(missing) == 0 {
+	err = r.poll(ctx, refillTimeout, func() (done bool, err error) {
+		missing, err = r.missing(ctx, client, accepted)
+		return len(missing) == 0, err
+	})
+	if err != nil {
+		return err
+	}
+	if len(missing) > 0 {
+		r.log.Warn("some clusters have not written their data back in time; following the accepted policy store anyway, and their exports and policies that it lacks are withdrawn", "missing", missing)
+	}
+	return r.awaitUnsaved(ctx, client, accepted)
+}
+
+// poll asks until the answer is yes or an error. It is no error if the time runs out.
+func (r *refiller) poll(ctx context.Context, within time.Duration, ask func() (done bool, err error)) error {
+	for timeout := time.After(within); ; {
+		if done, err := ask(); done || err != nil {
 			return err
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-timeout.C:
-			r.log.Warn("some clusters have not written their data back in time; following the accepted policy store anyway, and their exports and policies that it lacks are withdrawn", "missing", missing)
+		case <-timeout:
 			return nil
 		case <-time.After(backoff.Jitter(r.pollInterval)):
 		}
@@ -116,4 +130,19 @@ func (r *refiller) raiseOrder(ctx context.Context, client *clientv3.Client, leas
 			return r.conn.explain(err)
 		}
 	}
+}
+
+// registration is what this cluster writes last. An operator that cannot sign writes it without the mark,
+// which costs less than if it did not come back at all.
+func (r *refiller) registration() []byte {
+	key := r.keys.Member(r.cluster)
+	known := r.mirror.replica.raw[key].value
+	marked, err := schema.MarkWrittenBack(known, r.view.state().Revision)
+	if err == nil {
+		marked, err = r.signer.Sign(key, marked)
+	}
+	if err != nil {
+		return known
+	}
+	return marked
 }

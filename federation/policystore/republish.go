@@ -117,7 +117,7 @@ func (r *refiller) repairs(there map[string]*mvccpb.KeyValue, accepted int64) []
 		}
 		gone = append(gone, clientv3.OpDelete(key)) // it was withdrawn after the backup
 	}
-	return slices.Concat(records, own, gone, []clientv3.Op{clientv3.OpPut(member, string(r.mirror.replica.raw[member].value))})
+	return slices.Concat(records, own, gone, []clientv3.Op{clientv3.OpPut(member, string(r.registration()))})
 }
 
 // stored is what the store holds of ours, and the records that coordinators write, by key.

@@ -32,6 +32,8 @@ type memberValue struct {
 	TrustEpoch uint64          `json:"trustEpoch,omitempty"`
 	// Restored is left out by a writer that has none, so the stored one stays.
 	Restored string `json:"restored,omitempty"`
+	// WrittenBackFrom stays in the same way. See MarkWrittenBack.
+	WrittenBackFrom uint64 `json:"writtenBackFrom,omitempty"`
 }
 
 type gatewayValue struct {
@@ -77,6 +79,21 @@ func EncodeMember(m federation.Member, old []byte) ([]byte, error) {
 // MarkRestored returns a stored registration without its signature, and with another federation.Member.Restored.
 func MarkRestored(old []byte, mark string) ([]byte, error) {
 	return encodeValue(map[string]string{"restored": mark}, old)
+}
+
+// MarkWrittenBack returns a stored registration without its signature, and with the revision up to which its
+// cluster knew the store before the accepted one.
+func MarkWrittenBack(old []byte, revision uint64) ([]byte, error) {
+	return encodeValue(map[string]uint64{"writtenBackFrom": revision}, old)
+}
+
+// WrittenBackFrom returns that revision, or 0 if the registration has none. It verifies no signature.
+func WrittenBackFrom(data []byte) uint64 {
+	var v memberValue
+	if decodeValue(data, &v) != nil {
+		return 0
+	}
+	return v.WrittenBackFrom
 }
 
 // UnverifiedTrust returns the statement in a registration whose signature has not been verified.
