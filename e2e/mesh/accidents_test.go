@@ -67,11 +67,6 @@ func (s *scene) survivesAccidents(t *testing.T) {
 	}
 }
 
-// An operator saves savedInARow restrictions before it applies them, and further ones up to a second later
-// (docs/reference/limits.md). Only a round with fewer histories can therefore crash at once. savedLate is that second, and
-// the time for a save on saturated cores.
-const savedInARow, savedLate = 16, 3 * time.Second
-
 // accidentRound plays histories side by side. They share the events between their phases.
 type accidentRound struct {
 	*scene
@@ -113,9 +108,6 @@ func (r *accidentRound) play(t *testing.T) {
 	phase(accident.AfterNewAuthor)
 	leaders := r.tableEpochs(t, nil)
 	phase(accident.BeforeCrash)
-	if len(r.players) > savedInARow {
-		time.Sleep(savedLate)
-	}
 	phase(accident.AtCrash)
 	event("the store and all operators are killed, and new operators lead without the store", func() {
 		r.crash(t)
