@@ -37,6 +37,8 @@ type Charter struct {
 	Retired []Incarnation `json:"retired"`
 	// Roster records the members that manifests have declared.
 	Roster Roster `json:"roster,omitzero"`
+	// Recovered is the recovery that has made the store.
+	Recovered Recovered `json:"recovered,omitzero"`
 }
 
 // Incarnation is one of the clusters that have had a name.
@@ -114,14 +116,15 @@ func (c Charter) Next(by ClusterName) Charter {
 	return Charter{
 		Sequence: c.Sequence + 1, By: by, Founder: c.Founder, Authors: slices.Clone(c.Authors), Anchors: slices.Clone(c.Anchors),
 		Placements: slices.Clone(c.Placements), Voters: slices.Clone(c.Voters), Revoked: slices.Clone(c.Revoked), Retired: slices.Clone(c.Retired),
-		Roster: c.Roster,
+		Roster: c.Roster, Recovered: Recovered{c.Recovered.Recovery, slices.Clone(c.Recovered.Lost)},
 	}
 }
 
 // SameContent reports whether two charters differ in Sequence and By at most.
 func (c Charter) SameContent(o Charter) bool {
 	return c.Founder == o.Founder && slices.Equal(c.Authors, o.Authors) && slices.Equal(c.Anchors, o.Anchors) && slices.Equal(c.Placements, o.Placements) &&
-		slices.Equal(c.Voters, o.Voters) && slices.Equal(c.Revoked, o.Revoked) && slices.Equal(c.Retired, o.Retired) && c.Roster.Equal(o.Roster)
+		slices.Equal(c.Voters, o.Voters) && slices.Equal(c.Revoked, o.Revoked) && slices.Equal(c.Retired, o.Retired) && c.Roster.Equal(o.Roster) &&
+		c.Recovered.Recovery == o.Recovered.Recovery && slices.Equal(c.Recovered.Lost, o.Recovered.Lost)
 }
 
 // Follows reports whether c is newer than old. Two versions have one number only if a store has lost the first.

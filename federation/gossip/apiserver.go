@@ -64,6 +64,7 @@ func (in *incoming) apiServer(body []byte) error {
 		return fmt.Errorf("%w: API server status of %d bytes", codec.ErrMalformed, len(body))
 	}
 	in.legs.noteAPIServer(in.peer, body[0] == 1, in.told, &in.lastFrame)
+	in.legs.noteRecovery(in.peer, toldRecovery{in.recovery, &in.lastSent})
 	return nil
 }
 

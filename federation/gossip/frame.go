@@ -49,7 +49,9 @@ const (
 	frameCompact    byte = 17 // what follows is written as compact.go says; answered in kind
 	frameKnot       byte = 18
 	frameLegChanges byte = 19 // as frameLegs, but those that it leaves out stand
-	frameLast            = frameLegChanges
+
+	frameRecovery byte = 20 // the latest recovery that the sender knows of; see recovery.go
+	frameLast          = frameRecovery
 )
 
 // lateness is how much longer than the fastest frame of its connection a memberlist packet may

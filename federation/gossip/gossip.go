@@ -207,6 +207,14 @@ func (g *Gossip) SetAPIServer(answers bool) { g.legs.setAPIServer(answers) }
 // leaders' own word. Who has not said so lately, on a connection that is still alive, is missing.
 func (g *Gossip) APIServers() map[federation.ClusterName]bool { return g.legs.apiServers() }
 
+// SetRecovery says which recovery of the policy store is the latest that we know of. The same again is free.
+func (g *Gossip) SetRecovery(r federation.Recovery) { g.legs.setRecovery(r) }
+
+// Recoveries says the same of the other clusters whose word is current. It is zero for one that knows of none.
+func (g *Gossip) Recoveries() map[federation.ClusterName]federation.Recovery {
+	return g.legs.toldRecoveries()
+}
+
 // Estimate is the round trip between two members as their network coordinates tell it,
 // some 10 % off on wide-area links and equal in both directions; false while it is not
 // known. Callable from any goroutine.

@@ -35,11 +35,15 @@ type incoming struct {
 	told *toldLegs // its path report on this connection; may be nil
 	// lastFrame is when the last frame arrived.
 	lastFrame atomic.Int64
+	// lastSent is when that was sent, and recovery what the peer has told on this connection.
+	lastSent atomic.Int64
+	recovery federation.Recovery
 }
 
 // take handles one frame of the link. An error ends it.
 func (in *incoming) take(f frame, held time.Duration) error {
 	in.lastFrame.Store(int64(in.now()))
+	in.lastSent.Store(int64(in.now() - held))
 	in.heard(held)
 	switch f.kind {
 	case framePing:
@@ -58,6 +62,8 @@ func (in *incoming) take(f frame, held time.Duration) error {
 		return in.legChanges(f.body, held)
 	case frameClock:
 		return in.clock(f.body, held)
+	case frameRecovery:
+		return in.takeRecovery(f.body)
 	case frameAPIServer:
 		return in.apiServer(f.body)
 	case frameKey, frameBatch, frameBeat, frameDigest, frameLack, frameSilent:

@@ -33,14 +33,16 @@ type legs struct {
 	last  []federation.Leg // what was last told to all
 	sent  time.Duration    // and when; 0 is never
 	told  map[federation.ClusterName]*toldLegs
-	// servers goes with them.
-	servers apiServers
+	// servers and recoveries go with them.
+	servers    apiServers
+	recoveries recoveries
 }
 
 func newLegs(e *env, peers *peerSet, links *linkSet) *legs {
 	return &legs{
 		env: e, peers: peers, links: links, told: map[federation.ClusterName]*toldLegs{},
-		servers: apiServers{told: map[federation.ClusterName]apiServer{}},
+		servers:    apiServers{told: map[federation.ClusterName]apiServer{}},
+		recoveries: recoveries{told: map[federation.ClusterName]toldRecovery{}},
 	}
 }
 
@@ -83,7 +85,7 @@ func (l *legs) tellAll(now time.Duration) {
 	l.sent, l.moved = now, false
 	whole, changes := encodeLegs(own, 0), encodeLegs(changed, 0)
 	for _, to := range l.links.all() {
-		to.tellLegs(l.servers.lost, func(hasLegs bool) bool {
+		to.tellLegs(l.servers.lost, l.recoveries.frame(), func(hasLegs bool) bool {
 			switch {
 			case !amends || !hasLegs || !to.paced():
 				return to.send(frameLegs, whole)
@@ -102,7 +104,7 @@ func (l *legs) tellNew(to *link) {
 	if l.sent == 0 {
 		return
 	}
-	to.tellLegs(l.servers.lost, func(bool) bool {
+	to.tellLegs(l.servers.lost, l.recoveries.frame(), func(bool) bool {
 		to.send(frameLegs, encodeLegs(l.own, l.now()-l.made))
 		return false // these may differ from what all others hold
 	})

@@ -415,12 +415,14 @@ func (l *link) stalled(now time.Duration) bool {
 
 // tellLegs has queue send our legs, if the peer takes them, and sends what goes with them. queue is
 // given hasLegs and returns its new value.
-func (l *link) tellLegs(apiServerLost bool, queue func(hasLegs bool) bool) {
+func (l *link) tellLegs(apiServerLost bool, recovery []byte, queue func(hasLegs bool) bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.speaks.Load() {
 		l.hasLegs = queue(l.hasLegs)
 		l.tellClock()
-		l.send(frameAPIServer, []byte{codec.Flag(apiServerLost, 1)})
+		if recovery == nil || l.send(frameRecovery, recovery) {
+			l.send(frameAPIServer, []byte{codec.Flag(apiServerLost, 1)})
+		}
 	}
 }

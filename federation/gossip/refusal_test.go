@@ -85,6 +85,7 @@ func TestEveryRefusalIsCountedUnderItsReason(t *testing.T) {
 		{refuseUnknown, "frame", func(r refusing) { r.sends(appendFrame(nil, 77, 0, nil)) }},
 		{refuseUnknown, "answer", func(r refusing) { r.answers(appendFrame(nil, 77, 0, nil)) }},
 		{refuseMalformed, "clock", func(r refusing) { r.sends(appendFrame(nil, frameClock, 0, []byte{1})) }},
+		{refuseMalformed, "recovery", func(r refusing) { r.sends(appendFrame(nil, frameRecovery, 0, []byte{0, 0, 0, 1})) }},
 		{refuseMalformed, "API server", func(r refusing) { r.sends(appendFrame(nil, frameAPIServer, 0, []byte{2})) }},
 		{refuseCluster, "connection", func(r refusing) { r.connects(r.ca, "mallory") }},
 		{refuseServices, "batch", func(r refusing) {
