@@ -76,7 +76,7 @@ func (g *Gateway) Report() table.GatewayReport {
 	}
 	r.Trust, r.Checks, r.Unsettled = g.sweeper.TrustReport(tbl), g.pods.Checks(), tbl.Unsettled()
 	r.Ramps = tbl.Ramps(r.Unsettled, degraded.DefaultConfig().Ramp)
-	r.Looks, r.CPU = g.looks.Results(), g.cpuReport()
+	r.Looks, r.CPU, r.Leased = g.looks.Results(), g.cpuReport(), g.rules.Leased()
 	r.Pairs, r.Outliers, r.Pools = g.recorder.Requests().Pairs(), g.pods.Outliers(), g.egress.Pools()
 	g.planner.Report(&r)
 	return r

@@ -35,6 +35,14 @@ func (r *Rules) LeaseLapsed(service federation.ServiceName) bool {
 	return held != nil && held.Lapsed(service, r.now())
 }
 
+// Leased says whether a lease runs.
+func (r *Rules) Leased() (runs bool) {
+	if held := r.leases.held.Load(); held != nil {
+		_, runs = held.NextEnd(r.now())
+	}
+	return runs
+}
+
 // fence applies a table's fences, and ends the connections to the ports that it closes.
 func (r *Rules) fence(was, t *table.Table) {
 	if federation.SameMap(was.Served, t.Served) {

@@ -232,7 +232,7 @@ func reportToPB(r table.GatewayReport) *pb.Report {
 	out := &pb.Report{
 		Instance: r.Instance, Advertise: r.Advertise, Local: r.Local, Applied: versionToPB(r.Applied),
 		Draining: r.Draining, TrustErrors: map[string]string{}, LocalIps: r.LocalIPs, Level: uint32(r.Level),
-		Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), Cpu: cpuToPB(r.CPU),
+		Looks: looksToPB(r.Looks), Relayed: relayedToPB(r.Relayed), Cpu: cpuToPB(r.CPU), Leased: r.Leased,
 	}
 	out.Callers, out.Checks = callersToPB(r.Callers), checkResultsToPB(r.Checks)
 	out.Paths = make([]*pb.Path, 0, len(r.Paths))
@@ -328,7 +328,7 @@ func reportFromPB(r *pb.Report) (table.GatewayReport, error) {
 		Instance: r.GetInstance(), Advertise: r.GetAdvertise(), Local: r.GetLocal(),
 		Applied: versionFromPB(r.GetApplied()), Draining: r.GetDraining(), LocalIPs: r.GetLocalIps(), Level: federation.Level(r.GetLevel()),
 		Callers: callersFromPB(r.GetCallers()), Looks: looksFromPB(r.GetLooks()), CPU: cpuFromPB(r.GetCpu()), Pairs: pairsFromPB(r.GetPairs()),
-		Outliers: outliersFromPB(r.GetOutliers()), Pools: poolsFromPB(r.GetPools()),
+		Outliers: outliersFromPB(r.GetOutliers()), Pools: poolsFromPB(r.GetPools()), Leased: r.GetLeased(),
 	}
 	out.Paths = slices.Grow(out.Paths, len(r.GetPaths()))
 	for _, p := range r.GetPaths() {

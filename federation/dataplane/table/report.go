@@ -44,6 +44,8 @@ type GatewayReport struct {
 	Ramps map[federation.ServicePort]time.Duration `json:",omitempty"`
 	// Looks are the results of the recent ones that have ended.
 	Looks []LookResult `json:",omitempty"`
+	// Leased says that one of its leases runs.
+	Leased bool `json:",omitempty"`
 	// CPU says whether it keeps up with its calls.
 	CPU CPUReport `json:",omitzero"`
 }

@@ -4406,7 +4406,9 @@ type Report struct {
 	Outliers []*Outlier         `protobuf:"bytes,60,rep,name=outliers,proto3" json:"outliers,omitempty"`
 	Pools    []*OpenConnections `protobuf:"bytes,61,rep,name=pools,proto3" json:"pools,omitempty"`
 	// A federation.Level.
-	Level         uint32 `protobuf:"varint,62,opt,name=level,proto3" json:"level,omitempty"`
+	Level uint32 `protobuf:"varint,62,opt,name=level,proto3" json:"level,omitempty"`
+	// One of its leases runs.
+	Leased        bool `protobuf:"varint,63,opt,name=leased,proto3" json:"leased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4642,6 +4644,13 @@ func (x *Report) GetLevel() uint32 {
 		return x.Level
 	}
 	return 0
+}
+
+func (x *Report) GetLeased() bool {
+	if x != nil {
+		return x.Leased
+	}
+	return false
 }
 
 // One caller's part of the requests; see table.PairStats.
@@ -7482,7 +7491,7 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05cause\x18\x04 \x01(\tR\x05cause\x12'\n" +
 	"\x0fdrained_passing\x18\x05 \x01(\rR\x0edrainedPassing\x12#\n" +
 	"\rprimary_found\x18\x06 \x01(\bR\fprimaryFound\x12%\n" +
-	"\x0eprimary_answer\x18\a \x01(\tR\rprimaryAnswer\"\xbd\f\n" +
+	"\x0eprimary_answer\x18\a \x01(\tR\rprimaryAnswer\"\xd5\f\n" +
 	"\x06Report\x12\x1a\n" +
 	"\binstance\x18\x01 \x01(\tR\binstance\x12\x1c\n" +
 	"\tadvertise\x18\x02 \x01(\tR\tadvertise\x12\x14\n" +
@@ -7513,7 +7522,8 @@ const file_feedpb_feed_proto_rawDesc = "" +
 	"\x05pairs\x182 \x03(\v2 .causeway.routefeed.v1.PairCallsR\x05pairs\x12:\n" +
 	"\boutliers\x18< \x03(\v2\x1e.causeway.routefeed.v1.OutlierR\boutliers\x12<\n" +
 	"\x05pools\x18= \x03(\v2&.causeway.routefeed.v1.OpenConnectionsR\x05pools\x12\x14\n" +
-	"\x05level\x18> \x01(\rR\x05level\x1a>\n" +
+	"\x05level\x18> \x01(\rR\x05level\x12\x16\n" +
+	"\x06leased\x18? \x01(\bR\x06leased\x1a>\n" +
 	"\x10TrustErrorsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01J\x04\b\x0e\x10\x0fJ\x04\b\x11\x10\x14J\x04\b\x16\x10\x17J\x04\b\x17\x10\x18J\x04\b\x1a\x10\x1bJ\x04\b(\x10+\"\xe4\x01\n" +
