@@ -106,10 +106,10 @@ func (k *presenceKeeper) present(ctx context.Context, client *clientv3.Client, l
 			isThere, adopted = 0, now // a backup has our lease, with an older presence
 		}
 		if writable == nil && (isThere == 0 || news(written, said, time.Since(since))) {
-			wait := presencePause
+			wait, blocked := presencePause, k.conn.health.writable() != nil // a blocked write costs the store nothing
 			if revision, err := k.writer.putPresence(ctx, lease, said); err == nil {
 				written, isThere, since = said, revision, time.Now()
-			} else {
+			} else if !blocked {
 				wait = max(wait, k.conn.etcd.RetryMax/2)
 			}
 			writable = time.After(wait)
