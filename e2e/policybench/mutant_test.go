@@ -30,7 +30,7 @@ var mutants = []mutant{
 	{"nobody minds the order's counter", "Unique", false, "write.go", `		conditions = append(conditions, clientv3.Compare(clientv3.ModRevision(w.keys.Order()), "=", b.orderModified))` + "\n", ""},
 	{"a write is acknowledged and not made", "Reliable", false, "write.go", "revision, err := w.commit(ctx, c, b, max(fresh, kept.LastOrder), kept.conditions, kept.ops)", "revision, err := uint64(b.modified), error(nil)\n\t\t_ = fresh"},
 	{"a delete is acknowledged and not made", "Linearizable", false, "write.go", ").Then(clientv3.OpDelete(key)).Commit()", ").Then(clientv3.OpGet(key)).Commit()"},
-	{"an accepted store is taken over as it is", "Lasting", false, "watch.go", "err = w.refiller.refill(ctx, client, int64(got.accepted.Revision)); err != nil", "false"},
+	{"an accepted store is taken over as it is", "Lasting", false, "watch.go", "err = w.refiller.refill(ctx, client, got.accepted); err != nil", "false"},
 	{"a removal endorses no records", "InForce", false, "authorwrite.go", "EncodeRemoval(r, records...)", "EncodeRemoval(r, records[:0]...)"},
 	{"a dismissed author does not endorse its charter", "InForce", false, "write.go", "w.endorseCharter(ctx), ", ""},
 	{"every record of a removed cluster counts", "InForce", false, "replica.go", " && r.endorsedRecords[recordDigest(o.item)]", ""},

@@ -39,17 +39,17 @@ func Accept(ctx context.Context, cfg Config, dial func(ctx context.Context, addr
 		return Acceptance{}, err
 	}
 	defer func() { _ = client.Close() }()
-	a, err := accept(ctx, client, keys)
+	a, err := accept(ctx, client, keys, nil)
 	return a, etcd.WithRemedy(err, keys.Prefix())
 }
 
-func accept(ctx context.Context, client *clientv3.Client, keys schema.Keys) (Acceptance, error) {
+func accept(ctx context.Context, client *clientv3.Client, keys schema.Keys, seed *schema.Seed) (Acceptance, error) {
 	got, err := observe(ctx, client, keys, "")
 	if err != nil {
 		return Acceptance{}, err
 	}
 	earlier := got.accepted.History(nil)
-	v := schema.Acceptance{StoreID: strconv.FormatUint(got.id, 10), Revision: got.revision, Nonce: strings.ToLower(rand.Text()), Earlier: earlier}
+	v := schema.Acceptance{StoreID: strconv.FormatUint(got.id, 10), Revision: got.revision, Nonce: strings.ToLower(rand.Text()), Earlier: earlier, Seed: seed}
 	value, err := schema.EncodeAcceptance(v, got.acceptedRaw)
 	if err != nil {
 		return Acceptance{}, err

@@ -1,6 +1,7 @@
 package policystore
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -39,9 +40,11 @@ type refiller struct {
 	signer       *signature.Signer
 }
 
-// refill is called before an accepted store is taken over; accepted is its revision when it was.
-func (r *refiller) refill(ctx context.Context, client *clientv3.Client, accepted int64) error {
-	missing, err := r.missing(ctx, client, accepted)
+// refill is called before an accepted store is taken over.
+func (r *refiller) refill(ctx context.Context, client *clientv3.Client, a *schema.Acceptance) error {
+	accepted := int64(a.Revision) //nolint:gosec // etcd's own
+	seed := cmp.Or(a.Seed, &schema.Seed{})
+	missing, err := r.missing(ctx, client, accepted, seed.Absent)
 	if err != nil {
 		return err
 	}
@@ -49,12 +52,13 @@ func (r *refiller) refill(ctx context.Context, client *clientv3.Client, accepted
 		r.log.Warn("waiting for clusters to write their data back to the accepted policy store; the last known data stays in force meanwhile", "missing", missing)
 	}
 	if slices.Contains(missing, r.cluster) {
-		if err := r.republish(ctx, client, accepted); err != nil {
+		knowsMore := a.Seed == nil || seed.StoreID == r.mirror.history.known().id && seed.Revision < r.view.state().Revision
+		if err := r.republish(ctx, client, accepted, knowsMore); err != nil {
 			return err
 		}
 	}
 	err = r.poll(ctx, refillTimeout, func() (done bool, err error) {
-		missing, err = r.missing(ctx, client, accepted)
+		missing, err = r.missing(ctx, client, accepted, seed.Absent)
 		return len(missing) == 0, err
 	})
 	if err != nil {
@@ -83,8 +87,8 @@ func (r *refiller) poll(ctx context.Context, within time.Duration, ask func() (d
 }
 
 // missing are the members that we know and that have not registered since the store was
-// accepted, by name.
-func (r *refiller) missing(ctx context.Context, client *clientv3.Client, accepted int64) ([]federation.ClusterName, error) {
+// accepted, by name. Of the absent ones, only this cluster can be.
+func (r *refiller) missing(ctx context.Context, client *clientv3.Client, accepted int64, absent []federation.ClusterName) ([]federation.ClusterName, error) {
 	ctx, cancel := r.conn.etcd.WithTimeout(ctx)
 	defer cancel()
 	prefix := r.keys.All(schema.Members)
@@ -98,7 +102,7 @@ func (r *refiller) missing(ctx context.Context, client *clientv3.Client, accepte
 	}
 	var out []federation.ClusterName
 	for _, m := range r.mirror.replica.members.values {
-		if !back[m.Name] {
+		if !back[m.Name] && (m.Name == r.cluster || !slices.Contains(absent, m.Name)) {
 			out = append(out, m.Name)
 		}
 	}

@@ -20,7 +20,8 @@ import (
 // with its place in the order; what was written there since it was accepted stays. First come
 // the records of rollouts and drills, which whoever may writes, for without them policies would
 // be rolled out and drills begin anew; and our registration last, which says that all is there.
-func (r *refiller) republish(ctx context.Context, client *clientv3.Client, accepted int64) error {
+// That alone is written unless we may know more than the store.
+func (r *refiller) republish(ctx context.Context, client *clientv3.Client, accepted int64, knowsMore bool) error {
 	if err := r.raiseOrder(ctx, client, r.view.state().lastOrder()); err != nil {
 		return err
 	}
@@ -30,7 +31,11 @@ func (r *refiller) republish(ctx context.Context, client *clientv3.Client, accep
 	}
 	own := r.keys.Member(r.cluster)
 	forbidden := map[schema.Kind]bool{}
-	for _, op := range r.repairs(there, accepted) {
+	ops := r.repairs(there, accepted)
+	if !knowsMore {
+		ops = ops[len(ops)-1:]
+	}
+	for _, op := range ops {
 		key := string(op.KeyBytes())
 		at, err := r.keys.Parse(key)
 		switch {

@@ -22,6 +22,8 @@ type SavedCopy struct {
 	Policies []federation.Policy
 	// Rollouts are the records of those policies that have one.
 	Rollouts map[federation.PolicyID]federation.Rollout
+	// Charter is the one in force.
+	Charter federation.Charter
 }
 
 // ReadSavedCopy describes what a Memory has recalled.
@@ -30,7 +32,7 @@ func ReadSavedCopy(data []byte) (SavedCopy, error) {
 	if err != nil {
 		return SavedCopy{}, fmt.Errorf("%w: %w", ErrMemoryBroken, err)
 	}
-	out, keys := SavedCopy{Revision: v.Revision, Gateways: map[federation.ClusterName][]federation.GatewayAddress{}}, schema.NewKeys(v.Federation)
+	out, keys := SavedCopy{Revision: v.Revision, Charter: v.Charter, Gateways: map[federation.ClusterName][]federation.GatewayAddress{}}, schema.NewKeys(v.Federation)
 	out.Exports = map[federation.ServiceName][]federation.Export{}
 	for _, item := range v.Items {
 		switch at, err := keys.Parse(item.Key); {

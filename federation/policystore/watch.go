@@ -132,7 +132,7 @@ func (w *watcher) session(ctx context.Context, client *clientv3.Client) error {
 	case how == accepted:
 		w.log.Warn("an administrator has accepted the restored or replaced policy store; switching to it", "store", got.id, "revision", got.revision)
 		w.health.refilling()
-		if err = w.refiller.refill(ctx, client, int64(got.accepted.Revision)); err != nil {
+		if err = w.refiller.refill(ctx, client, got.accepted); err != nil {
 			return err
 		}
 		err = w.readAll(ctx, client, "rewound", got)

@@ -1,6 +1,10 @@
 package schema
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/causeway-mesh/causeway/federation"
+)
 
 // maxAcceptances bounds how many acceptances are remembered; the oldest are dropped first.
 const maxAcceptances = 16
@@ -15,6 +19,17 @@ type Acceptance struct {
 	// Nonce identifies this acceptance, and Earlier those before it in this store's history.
 	Nonce   string   `json:"nonce"`
 	Earlier []string `json:"earlier"`
+	// Seed is nil unless the store was filled from a saved copy. It is always written: encodeValue keeps fields that are left out.
+	Seed *Seed `json:"seed"`
+}
+
+// Seed describes the saved copy with which a recovery has filled a store.
+type Seed struct {
+	// StoreID and Revision say which state of the old store the copy has.
+	StoreID  uint64 `json:"storeID,string"`
+	Revision uint64 `json:"revision"`
+	// Absent are the members that nobody waits for.
+	Absent []federation.ClusterName `json:"absent"`
 }
 
 // EncodeAcceptance encodes an acceptance over old, the value that its key holds.
