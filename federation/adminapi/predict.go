@@ -183,7 +183,9 @@ func (s *Server) predict(ctx context.Context, fleet routing.Fleet, request expla
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		predicted := routing.Simulate(fleet, lost, calls)
+		outage := view.StoreOutage(lost)
+		predicted := routing.Simulate(fleet, slices.Concat(lost, outage.Stopped), calls)
+		predicted.Lost = lost
 		predicted.Services = slices.DeleteFunc(predicted.Services, func(i routing.Impact) bool { return request.Except.Has(i.Port.Service) })
 		simulation := explain.SimulationOf(fleet.Inputs.Self, predicted)
 		simulation.Calls = pairs.OfLoss(predicted)
@@ -196,6 +198,7 @@ func (s *Server) predict(ctx context.Context, fleet routing.Fleet, request expla
 			port := portOf(impact.Service, impact.Port, impact.Protocol)
 			impact.HTTPRoutes, impact.Proof = routes[port], proofs[port]
 			addFailed(impact, port, failed)
+			outage.Explain(impact, port.Service)
 		}
 		simulation.Conclude(lossName(lost), fleet.Inputs.Members)
 		response = append(response, simulation)

@@ -157,7 +157,8 @@ func (au *author) Authored() (explain.Authority, []federation.Policy) {
 		return explain.Authority{}, nil
 	}
 	out, policies := spec.Authority(stored.state)
-	out.Current, out.Disagreements = stored.current(), au.View().Disagreements
+	view := au.View()
+	out.Current, out.Disagreements, out.Recover = stored.current(), view.Disagreements, view.Store.Recover
 	return out, policies
 }
 

@@ -31,6 +31,10 @@ type Settings struct {
 	StoreServerName string
 	// StoreWarning says what the built-in store would not survive. It is only shown.
 	StoreWarning string
+	// StoreVoters are the clusters that run a voting member of the built-in store.
+	StoreVoters []federation.ClusterName
+	// Recovery is what the cluster has recorded of recoveries.
+	Recovery reconcile.Recovery
 	// StoreCA, StoreCert and StoreKey are PEM, under the store's own CA. All nil
 	// while the Secret is missing: the engine then runs without the store.
 	StoreCA, StoreCert, StoreKey []byte
@@ -150,7 +154,7 @@ func (s Settings) spec() *reconcile.Spec {
 		InstanceID: s.InstanceID,
 		Federation: s.Federation, Cluster: s.Cluster, Region: s.Region, Seeds: s.seedPeers(), Exposed: s.Exposed, Replicas: s.Replicas,
 		Bundles: s.Bundles, Authors: s.Authors, Locations: s.Locations, FlatPodNetwork: s.FlatPodNetwork, Domains: s.domains(),
-		DenyByDefault: s.DenyByDefault, Initial: s.Initial, UnknownVoters: s.UnknownVoters,
+		DenyByDefault: s.DenyByDefault, Initial: s.Initial, UnknownVoters: s.UnknownVoters, Voters: s.StoreVoters, Recovery: s.Recovery,
 	}
 }
 

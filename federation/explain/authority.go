@@ -13,6 +13,8 @@ type Authority struct {
 	Cluster string  `json:"cluster"`
 	Current bool    `json:"current"`
 	Charter Charter `json:"charter"`
+	// Recover is as in Store.
+	Recover string `json:"recover,omitempty"`
 	// Overrides says that the answering cluster's settings differ from the charter, and win.
 	Overrides bool `json:"overrides,omitempty"`
 	// Obstacle says why the answering cluster may not change the charter.

@@ -98,6 +98,10 @@ type Store struct {
 	AgeMS     int64  `json:"ageMs"`
 	// Warning says what the loss of one region would mean for the built-in store, unless it would survive that.
 	Warning string `json:"warning,omitempty"`
+	// Withheld says why the store grants this cluster no lease, and what to do.
+	Withheld string `json:"withheld,omitempty"`
+	// Recover is the command that starts a new store, while a majority of the built-in one's clusters does not answer.
+	Recover string `json:"recover,omitempty"`
 }
 
 // Gossip is how the operator stands with the other operators.

@@ -50,6 +50,7 @@ const (
 	LossStandbyFails     LossOutcome = "StandbyFails"
 	LossDependency       LossOutcome = "LosesDependency"
 	LossNeedsPromotion   LossOutcome = "NeedsPromotion"
+	LossNeedsRecovery    LossOutcome = "NeedsRecovery"
 	LossUnserved         LossOutcome = "Unserved"
 )
 
@@ -76,6 +77,7 @@ var lossOutcomes = []lossWords{
 	{LossStandbyFails, ToneBad, "Standby fails", "moves to a standby that is known to fail", "move to standbys that are known to fail"},
 	{LossDependency, ToneBad, "Loses a dependency", "loses a dependency", "lose a dependency"},
 	{LossNeedsPromotion, ToneBad, "Needs promotion", "is down until its standby is promoted", "are down until their standbys are promoted"},
+	{LossNeedsRecovery, ToneBad, "Needs recovery", "is down until the policy store is recovered", "are down until the policy store is recovered"},
 	{LossUnserved, ToneBad, "Unserved", "is unserved", "are unserved"},
 }
 
@@ -186,6 +188,8 @@ func (i *Impact) unservedCallers() (out []string) {
 func (i *Impact) outcome(losesDependency bool) LossOutcome {
 	unserved := len(i.unservedCallers()) > 0
 	switch {
+	case unserved && i.Recover != "":
+		return LossNeedsRecovery
 	case unserved && len(i.Promotable) > 0:
 		return LossNeedsPromotion
 	case unserved:
@@ -223,6 +227,12 @@ func (i *Impact) sentences(root string) (why, next string) {
 	switch i.Outcome {
 	case LossUnserved:
 		return i.whyUnserved()
+	case LossNeedsRecovery:
+		next = fmt.Sprintf("After the loss, run `%s`", i.Recover)
+		if len(i.Promotable) > 0 {
+			next += fmt.Sprintf(", and then `causewayctl promote %s --to %s`", i.Service, i.Promotable[0])
+		}
+		return "The policy store would be lost too, and no cluster gets a lease without it.", next + "."
 	case LossNeedsPromotion:
 		return fmt.Sprintf("Only the active cluster may serve, so after the loss calls would fail until %s is promoted.", i.Promotable[0]),
 			fmt.Sprintf("After the loss, run `causewayctl promote %s --to %s`.", i.Service, i.Promotable[0])

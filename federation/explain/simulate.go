@@ -80,6 +80,8 @@ type Impact struct {
 	Drained      []federation.ClusterName `json:"drained,omitempty"`
 	FailingCheck []federation.ClusterName `json:"failingCheck,omitempty"`
 	Promotable   []federation.ClusterName `json:"promotable,omitempty"`
+	// Recover is the command that brings the policy store back, if the loss would stop the service by taking that.
+	Recover string `json:"recover,omitempty"`
 	// Outcome follows from the fields above. Why is its reason and Next the step to take, both in whole sentences.
 	Outcome LossOutcome `json:"outcome,omitempty"`
 	Why     string      `json:"why,omitempty"`

@@ -25,7 +25,7 @@ type Initial struct {
 
 // Under returns the Spec as a charter changes it. With adds the locations.
 func (s *Spec) Under(c federation.Charter) *Spec {
-	if c.Sequence == 0 {
+	if c.Sequence == 0 && len(s.Recovery.Hosts) == 0 {
 		return s
 	}
 	out := *s
@@ -35,6 +35,7 @@ func (s *Spec) Under(c federation.Charter) *Spec {
 	if out.Charter = c; s.Initial.Authors && len(c.Authors) > 0 {
 		out.Authors = c.Authors
 	}
+	out.Authors = s.Recovery.withHosts(out.Authors, &c)
 	out.Bundles, out.Locations = maps.Clone(s.Bundles), maps.Clone(s.Locations)
 	for _, r := range c.Retired {
 		if r.Token != "" || r.Cluster == s.Cluster {
@@ -190,13 +191,23 @@ func forget(c *federation.Charter, gone func(federation.ClusterName) bool) {
 	c.Placements = slices.DeleteFunc(c.Placements, func(p federation.Placement) bool { return gone(p.Cluster) })
 }
 
+// recoveryLeap is added to the number of a recovery's charter, so that it follows those which only a lost cluster has seen.
+const recoveryLeap = 1000
+
 // Upkeep returns the next charter as this author keeps it without being asked. A founder states where it
-// is. The steward anchors the authors, and drops what nothing depends on. stored are the validly signed admissions.
+// is, and the host of a recovery that it is an author. The steward anchors the authors, and drops what nothing depends on. stored are the validly signed admissions.
 func (s *Spec) Upkeep(st *policystore.State, stored []federation.Admission) federation.Charter {
 	next, own := st.Charter.Next(s.Cluster), federation.Incarnation{Cluster: s.Cluster}
 	if s.Initial.Founder && next.Founder == "" && !slices.Contains(next.Retired, own) {
 		next.Founder = s.Cluster
 		place(&next, own, s.Locations[s.Cluster])
+	}
+	_, present := st.Presence[s.Cluster] // the command ends with this charter, and a promotion needs the presence
+	if joined := s.Recovery.Joined; present && joined.Host == s.Cluster && joined.Follows(next.Recovered.Recovery) {
+		next.Sequence, next.Recovered, next.Voters = next.Sequence+recoveryLeap, joined, []federation.ClusterName{s.Cluster}
+		next.Authors = sortedSet(slices.Concat(next.Authors, s.Authors))
+		s.anchor(&next)
+		return next
 	}
 	if s.Steward(st) != s.Cluster {
 		return next
@@ -204,6 +215,7 @@ func (s *Spec) Upkeep(st *policystore.State, stored []federation.Admission) fede
 	s.anchor(&next)
 	removed := func(c federation.ClusterName) bool { _, is := st.Removed[c]; return is }
 	forget(&next, removed)
+	next.Recovered.Lost = slices.DeleteFunc(next.Recovered.Lost, func(c federation.ClusterName) bool { _, back := st.Presence[c]; return back || removed(c) })
 	next.Voters, next.Roster = slices.DeleteFunc(next.Voters, removed), next.Roster.Without(removed)
 	if left := slices.DeleteFunc(slices.Clone(next.Authors), removed); len(left) > 0 {
 		next.Authors = left

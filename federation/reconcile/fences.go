@@ -44,6 +44,8 @@ type fences struct {
 	statements map[federation.ServiceName]federation.Fence
 	// waits say what holds up the statements that others wait for.
 	waits map[federation.ServiceName]string
+	// leased says that the last table has a port with a lease.
+	leased bool
 }
 
 // fenced is one service of fences.
@@ -79,7 +81,7 @@ func (f *fences) update(r *round, policies []*federation.Policy) {
 		in.Active, in.Exports, in.Lifted = federation.Active{}, r.stored.Exports[service], r.lifted(service)
 		if one.policy != nil {
 			in.Active = one.policy.Active
-			in.Active.Paused = in.Active.Paused || one.policy.Replaced(r.stored.Members)
+			in.Active.Paused = in.Active.Paused || one.policy.Replaced(r.stored.Members) || r.storeReplaced
 		}
 		if wait := one.step(r, service, in); wait != "" {
 			f.waits[service] = wait
@@ -161,6 +163,8 @@ func (f *fenced) lacks(r *round, was federation.Fence) federation.FenceLack {
 	// A new leader hears from its gateways one by one, and they still have the last leader's lease.
 	takingOver := r.awaitsGateway() || !none && was.State == federation.FenceHeld && r.now-r.LeaderSince < f.out.Lease
 	switch {
+	case leased && r.leaseWithheld:
+		return federation.LacksLease
 	case leased && r.aGatewayFollows(f.table):
 		return ""
 	case leased && takingOver:
@@ -282,14 +286,14 @@ func (f *fences) restrict(t *table.Table) {
 // the gateways may count their leases (fact 2). That is when the store was last asked for a proof, and answered with
 // the very revision that the table was made from. It is 0, which renews nothing, if there is no such proof.
 func (f *fences) published(r *round, version table.Version) (confirmed time.Duration) {
-	leased := false
+	f.leased = false
 	for _, one := range f.services {
-		if leased = leased || one.out.Lease > 0; one.table.Epoch == 0 {
+		if f.leased = f.leased || one.out.Lease > 0; one.table.Epoch == 0 {
 			one.table = version
 		}
 	}
 	client := r.Store.Client
-	if !leased || !client.Synced || r.stored.Kept || client.Revision != r.stored.Revision {
+	if !f.leased || !client.Synced || r.stored.Kept || client.Revision != r.stored.Revision {
 		return 0
 	}
 	return max(0, r.Store.Asked-client.Age)

@@ -65,6 +65,8 @@ func (v Fencing) describeFence(world *fence.World, service federation.ServiceNam
 func (v Fencing) leaseFault(active federation.Active) string {
 	at := slices.IndexFunc(v.Members, func(m MemberView) bool { return m.Name == active.Cluster })
 	switch lost := v.Store.Age > active.Lease; {
+	case v.Store.Withheld != "" && v.Self == active.Cluster:
+		return v.Store.WhyWithheld
 	case lost && v.Self == active.Cluster:
 		return fmt.Sprintf("%s has been without the policy store for longer than its lease of %s", active.Cluster, active.Lease)
 	case lost:

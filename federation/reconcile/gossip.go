@@ -16,6 +16,8 @@ type Peers struct {
 	Spoken map[federation.ClusterName]time.Duration
 	// APIServers says whether a leader's API server answers it, if it has said so lately.
 	APIServers map[federation.ClusterName]bool
+	// Recoveries has the latest recovery that each leader knows of, if its word is current.
+	Recoveries map[federation.ClusterName]federation.Recovery
 	// Advertised are the addresses that the other clusters give themselves.
 	Advertised map[federation.ClusterName]string
 	// Hints are the other clusters' links to the peers that do not answer us, and those peers' links to us.
@@ -36,6 +38,8 @@ type Announcement struct {
 	Health        map[federation.ServicePort]federation.Health
 	Links         []federation.Leg
 	APIServerLost bool
+	// Recovery is the latest that we know of.
+	Recovery federation.Recovery
 	// Silent are the peers that none of our gateways hears, on which the round needs Peers.Hints.
 	Silent map[federation.ClusterName]bool
 }
@@ -53,10 +57,11 @@ func With(g *gossip.Gossip) Exchange {
 		if a.Health != nil {
 			g.Publish(a.Health)
 		}
+		g.SetRecovery(a.Recovery) // before the first legs, which would else say that there was none
 		g.PublishLegs(a.Links)
 		g.SetAPIServer(!a.APIServerLost)
 		return Peers{
-			Members: g.Members(), Hints: g.LegsAbout(a.Silent), Spoken: g.Spoken(), APIServers: g.APIServers(),
+			Members: g.Members(), Hints: g.LegsAbout(a.Silent), Spoken: g.Spoken(), APIServers: g.APIServers(), Recoveries: g.Recoveries(),
 			News: g.News(), Untold: g.Untold(), Links: g.Legs, Estimate: g.Estimate, Advertised: g.Advertised(),
 		}
 	}

@@ -109,6 +109,8 @@ type round struct {
 	stored *policystore.State
 	// Peers are zero until gossip has answered.
 	Peers Peers
+	// storeReplaced says that the federation has a newer store, and leaseWithheld that this one grants no lease for that or another reason.
+	storeReplaced, leaseWithheld bool
 	// gathered is nil until evidence has been called.
 	gathered *destination.Evidence
 	// rolling is what gated has returned, or nil.

@@ -39,6 +39,9 @@ type Spec struct {
 	Initial Initial
 	// UnknownVoters are the clusters that a founder's values name as voters, and that it has not enrolled.
 	UnknownVoters []federation.ClusterName
+	// Voters are the clusters that run a voting member of the built-in store.
+	Voters   []federation.ClusterName
+	Recovery Recovery
 	// Charter is the one that Under has applied.
 	Charter federation.Charter
 	// Admissions are those whose bundles and locations With has added.

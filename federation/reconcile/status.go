@@ -20,7 +20,7 @@ func (v *View) Status() explain.Status {
 		Leading: v.Leading, Epoch: v.Epoch, Cluster: string(v.Self), NameConflict: v.NameConflict, Registration: v.Registration,
 		Store: explain.Store{
 			Connected: v.Store.Connected, Reason: v.Store.Reason, Message: v.Store.Message,
-			Revision: v.Store.Revision, AgeMS: v.Store.Age.Milliseconds(), Warning: v.Store.Warning,
+			Revision: v.Store.Revision, AgeMS: v.Store.Age.Milliseconds(), Warning: v.Store.Warning, Withheld: v.Store.WhyWithheld, Recover: v.Store.Recover,
 		},
 		Gossip:   explain.Gossip{Running: v.Gossip.Running, Reason: v.Gossip.Reason, Message: v.Gossip.Message, Alive: v.Gossip.Alive},
 		Members:  []explain.Member{},

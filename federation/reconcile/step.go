@@ -36,6 +36,7 @@ type State struct {
 	advised    advised
 	matrix     matrix
 	fences     fences
+	standing   storeStanding
 	moves      moves
 	holds      holds
 	diagnoses  diagnoses
@@ -93,6 +94,7 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	links := ownLinks(r, paths)
 	if exchange != nil && in.Spec != nil {
 		a := Announcement{Peers: in.Spec.GossipPeers(r.stored), Links: links, APIServerLost: in.APIServerLost || in.LeaseLost, Silent: silentPeers(paths)}
+		a.Recovery = s.standing.latest(r)
 		if loaded {
 			a.Health = offer.told(s.exporter.damped(r, own))
 		}
@@ -104,6 +106,8 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	s.verdicts = liveness.Judge(evidence(r, paths), s.verdicts, now)
 	s.relays = r.Gateways.relays(s.relays, now)
 	s.policies.update(r, s.exportFilter.rules)
+	s.standing.update(r)
+	r.storeReplaced, r.leaseWithheld = s.standing.replaced(), s.standing.reason != ""
 	s.fences.update(r, s.policies.Followed)
 	s.moves.kept.update(r, &s.moves.looks)
 
@@ -120,7 +124,9 @@ func (s *State) Step(in Inputs, now time.Duration, exchange Exchange) Output {
 	}
 	if loaded && in.Epoch != 0 && in.Local.Egress != nil && !s.access.access.Pending && !s.holds.awaited && !in.Local.Residency.pending(in.Epoch) && s.rulesWait.over(r, &s.fences) {
 		out.Table = s.routes.nextTable(r, s.access.rules, offer, &s.fences, &s.degraded.evidence)
-		out.Confirmed = s.fences.published(r, s.routes.table.Version)
+		if confirmed := s.fences.published(r, s.routes.table.Version); s.standing.grants() {
+			out.Confirmed = confirmed
+		}
 	} else {
 		s.routes.http = httpRouter{}
 	}
@@ -200,6 +206,7 @@ func (s *State) view(r *round, links []federation.Leg) *View {
 		v.Members = append(v.Members, mv)
 	}
 	slices.SortFunc(v.Members, func(a, b MemberView) int { return cmp.Compare(a.Name, b.Name) })
+	s.standing.show(v, r, s.fences.leased)
 	s.matrix.refresh(r.now, len(r.stored.Members), func() []federation.Leg { return allLinks(r.self, r.stored.Members, links, r.Peers) })
 	v.Legs, v.LegsAge = s.matrix.links, r.now-s.matrix.made
 	return v

@@ -70,6 +70,10 @@ type AuthorityState struct {
 	// Charter is the one in force, and Steward the author that does what any author could. Read only.
 	Charter federation.Charter
 	Steward federation.ClusterName
+	// Voters are those of the built-in store. Read only.
+	Voters []federation.ClusterName
+	// LatestRecovery is the last that this cluster knows of.
+	LatestRecovery federation.Recovery
 	// Revoked are this cluster's values in the store that another author has deleted, with that author.
 	// Policies, Drains and ExportRules lack them. Read only.
 	Revoked map[federation.PolicyID]federation.ClusterName
@@ -164,6 +168,10 @@ type StoreState struct {
 	Connected bool
 	Reason    string // Connected, Unreachable, Untrusted, Forbidden, NotSynced, NotConfigured
 	Warning   string // what the built-in store would not survive
+	// Withheld is the reason for which the store grants this cluster no lease, and WhyWithheld its cause and remedy.
+	Withheld, WhyWithheld string
+	// Recover is the command for the case that the voters which do not answer are lost.
+	Recover string
 }
 
 // GossipStatus is the state of this cluster's gossip member.

@@ -120,7 +120,7 @@ const (
 
 	// ConditionPolicyStoreReady: the policy store answers.
 	// True: Connected. False: SecretNotFound, SecretInvalid, Unreachable, Untrusted,
-	// Rewound, NoSpace, NotConfigured.
+	// Rewound, Recovered, Unconfirmed, NoSpace, NotConfigured.
 	ConditionPolicyStoreReady = "PolicyStoreReady"
 
 	// ConditionGossipReady: this cluster takes part in the gossip.
@@ -186,6 +186,10 @@ const (
 	// ReasonRewound: the store went back, or is another one than before. Nothing of it is
 	// followed until a person says `causewayctl store accept`.
 	ReasonRewound = "Rewound"
+	// ReasonRecovered: the federation has a newer store, from `causewayctl recover`.
+	ReasonRecovered = "Recovered"
+	// ReasonUnconfirmed: the store's only member was away, and no other region has said that it still counts.
+	ReasonUnconfirmed = "Unconfirmed"
 	// ReasonNoSpace: the store's quota is used up; it is read, and takes no changes.
 	ReasonNoSpace = "NoSpace"
 	// ReasonNoIdentity: of GossipReady: waits for the certificates.
