@@ -100,7 +100,7 @@ func All(mgr ctrl.Manager, d Deps) []Controller {
 		Client: mgr.GetClient(), Reader: mgr.GetAPIReader(), Elected: elected, Namespace: d.Namespace,
 		Secrets: []string{api.SecretMembership, builtinstore.SecretClient},
 		ConfigMaps: []string{
-			builtinstore.ConfigMapStatus, builtinstore.ConfigMapFounding, rotation.ConfigMapStatus, rotation.ConfigMapUpdates, memory.HoldsName,
+			builtinstore.ConfigMapStatus, builtinstore.ConfigMapFounding, builtinstore.ConfigMapRecovery, rotation.ConfigMapStatus, rotation.ConfigMapUpdates, memory.HoldsName,
 		},
 	})
 	store := builtinstore.New(healer.Client(), healer, d.Engine, d.Namespace, d.DialStore)

@@ -36,6 +36,10 @@ type Config struct {
 	memberless bool
 	// evictable says that the values turn the member's disruption budget off.
 	evictable bool
+	// Recovered says that the cluster is the Founder by a recovery, and not by its values.
+	Recovered bool
+
+	record RecoveryRecord
 }
 
 // ReadConfig returns the zero Config in a cluster that runs no member.
@@ -48,8 +52,15 @@ func ReadConfig(ctx context.Context, reader client.Reader, namespace string) (Co
 	for name := range strings.FieldsSeq(m.Data["MEMBERS"]) {
 		c.Members = append(c.Members, federation.ClusterName(name))
 	}
-	if c.Role != roleDeclared {
-		return c, nil
+	var err error
+	switch c.record, err = ReadRecovery(ctx, reader, namespace); {
+	case c.record.Recovery.Own && c.record.Recovery.Stage != Leaving:
+		c.Role, c.Recovered, c.Members = Founder, true, nil
+	case c.record.Recovery.Number > 0 && c.Role == Founder:
+		c.Role = Joiner
+	}
+	if err != nil || c.Role != roleDeclared {
+		return c, err
 	}
 	record, err := founding.Read(ctx, reader, namespace)
 	switch c.Declared, c.memberless = true, m.Data["HOSTS"] == "false"; {

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/inforce"
@@ -33,9 +35,24 @@ func (s *Store) Name() string { return "builtinstore" }
 func (s *Store) Register(mgr ctrl.Manager) error {
 	return ctrl.NewControllerManagedBy(mgr).Named(s.Name()).
 		For(&api.MeshFederation{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		WatchesRawSource(source.Func(s.wakeOnLoss)).
 		// Not trigger.Queue: this queue's workqueue_* metrics are released.
 		WithOptions(controller.Options{RateLimiter: workqueue.NewTypedItemExponentialFailureRateLimiter[ctrl.Request](5*time.Millisecond, whileLocal)}).
 		Complete(s)
+}
+
+// wakeOnLoss ends a long pause when the store stops answering. A recovery, and a store that has moved, wait for the next round.
+func (s *Store) wakeOnLoss(ctx context.Context, queue workqueue.TypedRateLimitingInterface[ctrl.Request]) error {
+	connected := false
+	go wait.UntilWithContext(ctx, func(ctx context.Context) {
+		was := connected
+		if connected = s.engine.View().Store.Connected; was && !connected {
+			if f, err := inforce.Find(ctx, s.reader); err == nil {
+				queue.Add(ctrl.Request{Name: f.Name})
+			}
+		}
+	}, time.Second)
+	return nil
 }
 
 // Reconcile runs one round. A store that does not answer is no error of the controller: PolicyStoreReady

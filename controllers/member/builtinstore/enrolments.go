@@ -204,11 +204,8 @@ func (r *round) checkName(cluster federation.ClusterName) error {
 // enrolment is the part of an Enrolment that all clusters share.
 func (r *round) enrolment() (Enrolment, error) {
 	r.learn()
-	out := Enrolment{CA: r.pair.ca, ServerName: r.status.ServerName}
-	for _, m := range r.status.Voters() {
-		out.Endpoints = append(out.Endpoints, m.Gateways...)
-	}
-	if out.Endpoints = sorted(out.Endpoints); len(out.Endpoints) == 0 {
+	out := Enrolment{CA: r.pair.ca, ServerName: r.status.ServerName, Endpoints: r.status.gateways()}
+	if len(out.Endpoints) == 0 {
 		return Enrolment{}, fmt.Errorf("the gateways of %s, through which the policy store is reached, have no address yet", r.self)
 	}
 	return out, nil
@@ -248,6 +245,9 @@ func (r *round) unenrol(ctx context.Context, e *enrolments, cluster federation.C
 // rekey enrols a cluster for the key that its registration asks for. Only that cluster can have
 // written and signed the request. One that cannot be used is ignored, and the old key stays.
 func (r *round) rekey(e *enrolments, cluster federation.ClusterName) error {
+	if _, present := r.view.Presence[cluster]; r.cfg.Recovered && !present { // it needs the key that the recovery has given it first
+		return nil
+	}
 	s, _ := rotation.ParseStatement(r.registered[cluster].Trust)
 	// A store that was restored may have a request from before the last rotation.
 	if key, err := pki.RequestedKey([]byte(s.StoreRequest)); err == nil && !e.isRevokedKey(key) {

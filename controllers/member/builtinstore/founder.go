@@ -38,7 +38,7 @@ func (r *round) found(ctx context.Context) (time.Duration, error) {
 		return whileChanging, err
 	}
 	e, err := r.enrolments(ctx)
-	if err != nil {
+	if err = errors.Join(err, r.fill(ctx)); err != nil {
 		return whileChanging, err
 	}
 	expelling := r.expelRemoved(ctx, e) // first, so that nothing below gives a removed cluster its user again
@@ -48,7 +48,7 @@ func (r *round) found(ctx context.Context) (time.Duration, error) {
 	}
 	waiting := r.grow(ctx, e)
 	r.revokeOldKeys(e)
-	errs := []error{expelling, r.publishRevoked(ctx, e), r.keepFounder(ctx, e)}
+	errs := []error{expelling, r.publishRevoked(ctx, e), r.keepFounder(ctx, e), r.answerRequests(ctx, e)}
 	for _, cluster := range e.clusters() {
 		if err := r.serve(ctx, e, cluster); err != nil {
 			errs = append(errs, err)
@@ -63,7 +63,7 @@ func (r *round) found(ctx context.Context) (time.Duration, error) {
 		r.status.Waiting = waiting.Error()
 	}
 	err = errors.Join(append(errs, r.ensureConfigMap(ctx, ConfigMapStatus, r.owner, r.status.data()))...)
-	if own, _ := r.status.Member(r.self); err != nil || waiting != nil || own.Region == "" {
+	if own, _ := r.status.Member(r.self); err != nil || waiting != nil || own.Region == "" || r.cfg.record.Recovery.Own && r.cfg.record.Recovery.Stage != Done {
 		return whileChanging, err
 	}
 	return whileLocal, nil
@@ -251,7 +251,7 @@ func (r *round) onDuty(d admin.Directory) bool {
 
 // provision creates what the chart gives a founder only where its values say that it is one.
 func (r *round) provision(ctx context.Context) error {
-	if !r.cfg.Declared {
+	if !r.cfg.Declared && !r.cfg.Recovered {
 		return nil
 	}
 	// Without variables the member starts as the first one.

@@ -23,6 +23,9 @@ const maxLearners = 2
 func (r *round) wanted() []federation.ClusterName {
 	want := slices.Clone(r.view.Charter.Voters)
 	switch {
+	case r.cfg.Recovered && r.cfg.record.Recovery.Follows(r.view.Charter.Recovered.Recovery): // the charter is the old store's
+		want = []federation.ClusterName{r.self}
+	case r.cfg.Recovered && len(want) > 0:
 	case r.cfg.Role == Founder && (len(want) == 0 || slices.Contains(want, r.self) && len(r.view.Charter.Roster.Entries) == 0):
 		want = append([]federation.ClusterName{r.self}, r.cfg.Members...)
 	case len(want) == 0: // the founder is away with its values, so everything stays as it is

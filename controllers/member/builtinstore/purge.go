@@ -40,7 +40,7 @@ func Purge(ctx context.Context, c client.Client, namespace string) error {
 	for _, name := range []string{SecretClient, SecretServer, SecretRoot, SecretCA} {
 		remove(name, &corev1.Secret{})
 	}
-	for _, name := range []string{ConfigMapStatus, ConfigMapMember, ConfigMapEnrolments, ConfigMapRestore, configMapPeers} {
+	for _, name := range []string{ConfigMapStatus, ConfigMapMember, ConfigMapEnrolments, ConfigMapRestore, ConfigMapRecovery, configMapPeers} {
 		remove(name, &corev1.ConfigMap{})
 	}
 	return errors.Join(errs...)

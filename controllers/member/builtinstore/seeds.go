@@ -97,8 +97,11 @@ func (r *round) advertised() []string {
 // seek gives a cluster that has lost the store the addresses that it knows of without the store. It waits
 // for that loss, because a change of the endpoints makes the operator connect anew.
 func (r *round) seek(ctx context.Context) error {
-	if r.engine.View().Store.Connected || len(r.status.Members) == 0 {
+	if r.engine.View().Store.Connected {
 		return nil
+	}
+	if err := r.noteSilent(ctx); err != nil || len(r.status.Members) == 0 {
+		return err
 	}
 	if err := r.hintPeers(ctx); err != nil {
 		return err

@@ -35,6 +35,8 @@ type Status struct {
 	Admin bool `json:"admin,omitempty"`
 	// Waiting says what keeps the store from having the members that are wanted. Only the author on duty sets it.
 	Waiting string `json:"waiting,omitempty"`
+	// Silent are the members of the federation of which nothing answers. It is set only while the store does not either.
+	Silent []federation.ClusterName `json:"silent,omitempty"`
 }
 
 // Member is one member of the store.
@@ -93,6 +95,14 @@ func (s Status) Member(cluster federation.ClusterName) (Member, bool) {
 // Voters are the members that have a vote.
 func (s Status) Voters() []Member {
 	return slices.DeleteFunc(slices.Clone(s.Members), func(m Member) bool { return m.Learner })
+}
+
+// gateways are the URLs at which other clusters reach the voters.
+func (s Status) gateways() (urls []string) {
+	for _, m := range s.Voters() {
+		urls = append(urls, m.Gateways...)
+	}
+	return sorted(urls)
 }
 
 // Warning says what the loss of one region would mean. It is empty if the store would keep its quorum,

@@ -23,6 +23,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/runtime/inforce"
+	"github.com/causeway-mesh/causeway/controllers/runtime/memory"
 	"github.com/causeway-mesh/causeway/federation"
 	"github.com/causeway-mesh/causeway/federation/explain"
 	"github.com/causeway-mesh/causeway/federation/policystore"
@@ -41,6 +42,7 @@ type Engine interface {
 type Store struct {
 	objects
 	engine Engine
+	seed   *memory.Memory
 	now    func() time.Time
 	dial   func(ctx context.Context, address string) (net.Conn, error) // nil is TCP
 
@@ -55,7 +57,7 @@ type Store struct {
 
 // New starts nothing. reader must not cache. A manager has one Store. A nil dialer dials the store's members directly.
 func New(c client.Client, reader client.Reader, e Engine, namespace string, dialer hostdial.Connector) *Store {
-	s := &Store{objects: objects{client: c, reader: reader, namespace: namespace}, engine: e, now: time.Now}
+	s := &Store{objects: objects{client: c, reader: reader, namespace: namespace}, engine: e, seed: memory.Seed(c, reader, namespace), now: time.Now}
 	if dialer != nil {
 		s.dial = dialer.Dial
 	}
@@ -184,7 +186,7 @@ func current(used, registered []string) []string {
 
 // learn makes the status say what the store and the registrations do.
 func (r *round) learn() {
-	next := Status{CA: fingerprint(r.pair.ca), ServerName: federation.StoreServerName(r.federation), Admin: r.status.Admin}
+	next := Status{CA: fingerprint(r.pair.ca), ServerName: federation.StoreServerName(r.federation), Admin: r.status.Admin, Silent: r.silent()}
 	complete := true
 	for _, p := range r.members.Peers {
 		if p.Name == "" {

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
+	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
 	"github.com/causeway-mesh/causeway/controllers/member/federation/internal/credentials"
 	"github.com/causeway-mesh/causeway/controllers/member/federation/internal/exposure"
 	"github.com/causeway-mesh/causeway/controllers/member/federation/internal/finding"
@@ -15,6 +16,7 @@ import (
 	"github.com/causeway-mesh/causeway/controllers/member/federation/internal/settings"
 	"github.com/causeway-mesh/causeway/controllers/member/rotation"
 	"github.com/causeway-mesh/causeway/federation/engine"
+	"github.com/causeway-mesh/causeway/federation/reconcile"
 )
 
 // mode says whether this replica may write to the API server.
@@ -90,6 +92,10 @@ func (c *Controller) configure(ctx context.Context, f *api.MeshFederation, as mo
 	}
 	out.store.Apply(&s)
 
+	if s.Recovery, err = c.recovery(ctx, as); err != nil {
+		return out, err
+	}
+
 	if out.addresses, err = c.gateways.Observe(ctx, s.GatewayAddresses); err != nil {
 		return out, err
 	}
@@ -103,4 +109,13 @@ func (c *Controller) configure(ctx context.Context, f *api.MeshFederation, as mo
 	}
 	out.settings, out.refused = s, c.engine.Configure(s)
 	return out, nil
+}
+
+// recovery reads what the cluster knows of recoveries. The leader first adds one that has replaced the cluster's store.
+func (c *Controller) recovery(ctx context.Context, as mode) (reconcile.Recovery, error) {
+	record, err := builtinstore.ReadRecovery(ctx, c.reader, c.namespace)
+	if v := c.engine.View(); err == nil && as == asLeader && v.Store.Withheld == api.ReasonRecovered && v.LatestRecovery.Follows(record.Heard) {
+		record.Heard, err = v.LatestRecovery, builtinstore.WriteHeard(ctx, c.client, c.namespace, v.LatestRecovery)
+	}
+	return record.ForEngine(), err
 }

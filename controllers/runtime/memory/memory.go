@@ -55,13 +55,20 @@ var errOvertaken = errors.New("another operator replica has started writing the 
 
 // Memory is one cluster's.
 type Memory struct {
-	client    client.Client
+	client    client.Writer
+	reader    client.Reader
 	namespace string
+	head      string
 }
 
 // New keeps in a namespace; c must read without a cache.
 func New(c client.Client, namespace string) *Memory {
-	return &Memory{client: c, namespace: namespace}
+	return &Memory{client: c, reader: c, namespace: namespace, head: name}
+}
+
+// Seed is a second Memory, in which a recovery leaves the values for the new store. reader must not cache.
+func Seed(c client.Writer, reader client.Reader, namespace string) *Memory {
+	return &Memory{client: c, reader: reader, namespace: namespace, head: "causeway-recovery-seed"}
 }
 
 // +kubebuilder:rbac:groups="",namespace=causeway-system,resources=configmaps,verbs=get;create;update;patch
@@ -69,21 +76,21 @@ func New(c client.Client, namespace string) *Memory {
 // Recall is what was kept last, and when it was last proven to be current. Nil is nothing.
 // policystore.ErrMemoryBroken is for pieces that do not fit.
 func (m *Memory) Recall(ctx context.Context) ([]byte, time.Time, error) {
-	head, err := m.get(ctx, name)
+	head, err := m.get(ctx, m.head)
 	if err != nil || head == nil || head.Data[keySlot] == "" { // the first to write has not ended
 		return nil, time.Time{}, err
 	}
 	proven, err := time.Parse(time.RFC3339, head.Data[keyProven])
 	if err != nil {
-		return nil, time.Time{}, fmt.Errorf("%w: ConfigMap %s: %w", policystore.ErrMemoryBroken, name, err)
+		return nil, time.Time{}, fmt.Errorf("%w: ConfigMap %s: %w", policystore.ErrMemoryBroken, m.head, err)
 	}
 	pieces, err := strconv.Atoi(head.Data[keyPieces])
 	if err != nil || pieces < 0 || pieces > maxPieces {
-		return nil, time.Time{}, fmt.Errorf("%w: ConfigMap %s has the invalid piece count %q", policystore.ErrMemoryBroken, name, head.Data[keyPieces])
+		return nil, time.Time{}, fmt.Errorf("%w: ConfigMap %s has the invalid piece count %q", policystore.ErrMemoryBroken, m.head, head.Data[keyPieces])
 	}
 	var data []byte
 	for n := range pieces {
-		piece, err := m.get(ctx, pieceName(head.Data[keySlot], n))
+		piece, err := m.get(ctx, pieceName(m.head, head.Data[keySlot], n))
 		if err != nil {
 			return nil, time.Time{}, err
 		}
@@ -92,7 +99,7 @@ func (m *Memory) Recall(ctx context.Context) ([]byte, time.Time, error) {
 		}
 	}
 	if sum(data) != head.Data[keySum] {
-		return nil, time.Time{}, fmt.Errorf("%w: the checksum in ConfigMap %s does not match its %d pieces", policystore.ErrMemoryBroken, name, pieces)
+		return nil, time.Time{}, fmt.Errorf("%w: the checksum in ConfigMap %s does not match its %d pieces", policystore.ErrMemoryBroken, m.head, pieces)
 	}
 	return data, proven, nil
 }
@@ -102,14 +109,14 @@ func (m *Memory) Recall(ctx context.Context) ([]byte, time.Time, error) {
 func (m *Memory) Keep(ctx context.Context, data []byte, proven time.Time) error {
 	at := proven.UTC().Format(time.RFC3339)
 	if data == nil {
-		return m.put(ctx, name, func(head *corev1.ConfigMap) error {
+		return m.put(ctx, m.head, func(head *corev1.ConfigMap) error {
 			head.Data[keyProven] = at
 			return m.whole(ctx, head)
 		})
 	}
 	var writer int
 	slot := "a"
-	err := m.put(ctx, name, func(head *corev1.ConfigMap) error {
+	err := m.put(ctx, m.head, func(head *corev1.ConfigMap) error {
 		if outdates(head, proven) {
 			return errOvertaken
 		}
@@ -127,7 +134,7 @@ func (m *Memory) Keep(ctx context.Context, data []byte, proven time.Time) error 
 	if err != nil {
 		return err
 	}
-	return m.put(ctx, name, func(head *corev1.ConfigMap) error {
+	return m.put(ctx, m.head, func(head *corev1.ConfigMap) error {
 		if number(head) != writer {
 			return errOvertaken
 		}
@@ -140,11 +147,11 @@ func (m *Memory) Keep(ctx context.Context, data []byte, proven time.Time) error 
 func (m *Memory) whole(ctx context.Context, head *corev1.ConfigMap) error {
 	pieces, err := strconv.Atoi(head.Data[keyPieces])
 	if err != nil {
-		return fmt.Errorf("%w: ConfigMap %s names no pieces", policystore.ErrMemoryBroken, name)
+		return fmt.Errorf("%w: ConfigMap %s names no pieces", policystore.ErrMemoryBroken, m.head)
 	}
 	for n := range min(pieces, maxPieces) {
 		piece := &metav1.PartialObjectMetadata{APIVersion: "v1", Kind: "ConfigMap"}
-		if err := m.client.Get(ctx, client.ObjectKey{Namespace: m.namespace, Name: pieceName(head.Data[keySlot], n)}, piece); apierrors.IsNotFound(err) {
+		if err := m.reader.Get(ctx, client.ObjectKey{Namespace: m.namespace, Name: pieceName(m.head, head.Data[keySlot], n)}, piece); apierrors.IsNotFound(err) {
 			return fmt.Errorf("%w: %w", policystore.ErrMemoryBroken, err)
 		} else if err != nil {
 			return err
@@ -167,7 +174,7 @@ func (m *Memory) pieces(ctx context.Context, slot string, writer int, data []byt
 	}
 	for i := range n {
 		piece := data[i*pieceBytes : min(len(data), (i+1)*pieceBytes)]
-		err := m.put(ctx, pieceName(slot, i), func(c *corev1.ConfigMap) error {
+		err := m.put(ctx, pieceName(m.head, slot, i), func(c *corev1.ConfigMap) error {
 			if number(c) > writer {
 				return errOvertaken
 			}
@@ -187,7 +194,7 @@ func number(c *corev1.ConfigMap) int {
 	return n
 }
 
-func pieceName(slot string, n int) string { return fmt.Sprintf("%s-%s-%d", name, slot, n) }
+func pieceName(head, slot string, n int) string { return fmt.Sprintf("%s-%s-%d", head, slot, n) }
 
 func sum(data []byte) string {
 	s := sha256.Sum256(data)
@@ -197,14 +204,18 @@ func sum(data []byte) string {
 // Forget removes all that was kept, the head first: nothing is read without it. What is not
 // there is no error. It needs no right but to delete.
 func (m *Memory) Forget(ctx context.Context) error {
-	for _, head := range []string{name, HoldsName} {
+	heads := []string{m.head}
+	if m.head == name {
+		heads = append(heads, HoldsName)
+	}
+	for _, head := range heads {
 		if _, err := m.drop(ctx, head); err != nil {
 			return err
 		}
 	}
 	for _, slot := range []string{"a", "b"} {
 		for n := range maxPieces { // a slot's pieces have no gaps
-			if there, err := m.drop(ctx, pieceName(slot, n)); err != nil {
+			if there, err := m.drop(ctx, pieceName(m.head, slot, n)); err != nil {
 				return err
 			} else if !there {
 				break
@@ -225,7 +236,7 @@ func (m *Memory) drop(ctx context.Context, name string) (there bool, err error) 
 // get returns nil if there is none.
 func (m *Memory) get(ctx context.Context, name string) (*corev1.ConfigMap, error) {
 	var c corev1.ConfigMap
-	err := m.client.Get(ctx, client.ObjectKey{Namespace: m.namespace, Name: name}, &c)
+	err := m.reader.Get(ctx, client.ObjectKey{Namespace: m.namespace, Name: name}, &c)
 	if apierrors.IsNotFound(err) {
 		return nil, nil
 	}

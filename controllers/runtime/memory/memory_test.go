@@ -70,7 +70,7 @@ func TestPiecesThatDoNotFitAreNotRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantKept(t, m, []byte("whole"), at)
-	if err := m.put(t.Context(), pieceName("a", 0), func(c *corev1.ConfigMap) error {
+	if err := m.put(t.Context(), pieceName(name, "a", 0), func(c *corev1.ConfigMap) error {
 		c.BinaryData = map[string][]byte{keyData: []byte("edited")}
 		return nil
 	}); err != nil {
@@ -89,7 +89,7 @@ func TestOfTwoLeadersThatKeepAtOnceTheLastToBeginWins(t *testing.T) {
 	if err := m.Keep(t.Context(), []byte("before"), at); err != nil {
 		t.Fatal(err)
 	}
-	old := &paused{Client: m.client}
+	old := &paused{Client: m.client.(client.Client)}
 	old.then = func() {
 		if err := m.Keep(t.Context(), []byte("the new leader's"), at.Add(time.Minute)); err != nil {
 			t.Error(err)
@@ -135,7 +135,7 @@ func (p *paused) Get(ctx context.Context, key client.ObjectKey, o client.Object,
 }
 
 func TestAProofFailsAfterAPartWasDeleted(t *testing.T) {
-	for _, part := range []string{name, pieceName("a", 0)} {
+	for _, part := range []string{name, pieceName(name, "a", 0)} {
 		m, now := newMemory(t), time.Now().Truncate(time.Second)
 		if err := m.Keep(t.Context(), []byte("state"), now); err != nil {
 			t.Fatal(err)

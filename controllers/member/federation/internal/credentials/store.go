@@ -42,7 +42,7 @@ func (a *Access) Apply(s *engine.Settings) {
 	}
 	s.StoreEndpoints, s.StoreCA, s.StoreCert, s.StoreKey = a.endpoints, a.ca, a.cert, a.key
 	if a.BuiltIn {
-		s.StoreServerName, s.StoreWarning = federation.StoreServerName(s.Federation), a.warning
+		s.StoreServerName, s.StoreWarning, s.StoreVoters = federation.StoreServerName(s.Federation), a.warning, a.Voters
 	}
 }
 
@@ -137,6 +137,8 @@ func StoreReady(v *reconcile.View) finding.Finding {
 		return finding.False(api.ReasonNotConfigured, "the operator has not applied the settings yet")
 	case v.SelfRemoved():
 		return finding.Removed(v)
+	case v.Store.Withheld != "":
+		return finding.False(v.Store.Withheld, v.Store.WhyWithheld)
 	case v.Store.Connected && v.StoreSynced && v.Store.Reason != api.ReasonNoSpace:
 		return finding.True(api.ReasonConnected, "the policy store answers")
 	case v.Store.Reason == "Connected" || v.Store.Reason == "NotSynced":
