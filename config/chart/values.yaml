@@ -224,6 +224,8 @@ store:
   size: 4Gi
   # Without federation.members, whether this cluster's etcd member joins an existing built-in store. It is false in the federation's first cluster, which runs the first member. `causewayctl store grow` sets it.
   join: false
+  # Only in the federation's first cluster: whether a recovery has replaced the store that this cluster founded. `causewayctl recover` sets it.
+  recovered: false
   # Only in the federation's first cluster, without federation.members: the other clusters that run a member of the built-in store, at most 4. `causewayctl store grow` sets it. Removing a name does not remove a voting member.
   members: []
   # Requests and limits. GOMEMLIMIT is set to 90 % of limits.memory, if that is a whole number of Ki, Mi or Gi.

@@ -93,7 +93,7 @@ rules:
   # Whether this cluster runs a voting member of the built-in store.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [causeway-store, causeway-store-status, causeway-founding]
+    resourceNames: [causeway-store, causeway-store-status, causeway-founding, causeway-recovery]
     verbs: [get]
   # causeway-known and its pieces, which are as many as it takes.
   - apiGroups: [""]

@@ -145,7 +145,7 @@ issuerRef.kind is {{ .kind }}: cert-manager.io has Issuer and ClusterIssuer; for
 {{- if not .Values.policyStore.secretName }}
 policyStore.secretName is missing: name the Secret in causeway-system that holds ca.crt, tls.crt and tls.key for the store
 {{- end }}
-{{- if not (or .Values.policyStore.endpoints (.Values.store).enabled .Values.federation.members (.Values.join | default dict).tokenSecretName) }}
+{{- if not (or .Values.policyStore.endpoints (.Values.store).enabled (.Values.store).recovered .Values.federation.members (.Values.join | default dict).tokenSecretName) }}
 policyStore.endpoints is empty: give the etcd members' URLs, for example --set 'policyStore.endpoints={https://10.40.0.1:2379}', or set store.enabled=true for the built-in store
 {{- end }}
 {{- range .Values.policyStore.endpoints }}

@@ -45,7 +45,7 @@ spec:
   policyStore:
     endpoints:
       {{- $store := include "causeway.store" . | fromYaml }}
-      {{- toYaml (ternary (list (printf "https://%s:2379" $store.host)) .Values.policyStore.endpoints $store.founder) | nindent 6 }}
+      {{- toYaml (ternary (list (printf "https://%s:2379" $store.host)) .Values.policyStore.endpoints (or $store.founder (and $store.recovered (empty .Values.policyStore.endpoints)))) | nindent 6 }}
     tlsSecretRef:
       name: {{ .Values.policyStore.secretName | quote }}
     unsignedValues: {{ .Values.policyStore.unsignedValues }}

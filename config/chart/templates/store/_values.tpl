@@ -12,7 +12,7 @@ Where members are declared, no values say that, and a voter has a member.
 {{- range .Values.federation.members -}}
 {{- if and (eq .name $.Values.cluster.name) (or .voter (gt (int64 .revision) 1)) }}{{ $_ = set $store "enabled" (not (empty .voter)) }}{{ end -}}
 {{- end -}}
-{{- $_ = set $store "founder" (and $store.enabled (not $store.join) (not $store.declared)) -}}
+{{- $_ = set $store "founder" (and $store.enabled (not $store.join) (not $store.declared) (not $store.recovered)) -}}
 {{- $_ = set $store "host" (printf "causeway-store.%s.svc" .Release.Namespace) -}}
 {{- toYaml $store -}}
 {{- end }}
@@ -20,6 +20,7 @@ Where members are declared, no values say that, and a voter has a member.
 {{- define "causeway.storeDefaults" -}}
 enabled: false
 join: false
+recovered: false
 members: []
 size: 4Gi
 resources:
@@ -30,7 +31,7 @@ resources:
 {{/* Where the gateways relay connections for the store to. Old values without the member must not cut off one that votes. */}}
 {{- define "causeway.storeEnv" -}}
 {{- $store := include "causeway.store" . | fromYaml -}}
-{{- if or $store.enabled (and (or $store.declared (.Values.join).tokenSecretName) (not .Values.policyStore.endpoints)) -}}
+{{- if or $store.enabled (and (or $store.declared $store.recovered (.Values.join).tokenSecretName) (not .Values.policyStore.endpoints)) -}}
 - name: CAUSEWAY_STORE_ADDRESS
   value: {{ $store.host }}:2379
 - name: CAUSEWAY_STORE_PEER_ADDRESS
@@ -44,10 +45,10 @@ resources:
 {{- if and (not $store.enabled) (not $store.declared) (or $store.join $store.members) }}
 store.join or store.members is set and store.enabled is false: set store.enabled=true, or remove them
 {{- end }}
-{{- if and .Release.IsUpgrade (or $token $store.declared) (not $store.enabled) (.Capabilities.APIVersions.Has "federation.causeway.dev/v1alpha1/MeshFederation") }}
+{{- if and .Release.IsUpgrade (or $token $store.declared $store.recovered) (not $store.enabled) (.Capabilities.APIVersions.Has "federation.causeway.dev/v1alpha1/MeshFederation") }}
 {{- $installed := lookup "federation.causeway.dev/v1alpha1" "MeshFederation" "" (.Values.meshFederation.name | default .Values.federation.name) }}
 {{- range dig "status" "conditions" list $installed }}
-{{- if eq .reason "StoreVoter" }}
+{{- if and (eq .reason "StoreVoter") (ne (dig "metadata" "annotations" "federation.causeway.dev/allow-uninstall" "" $installed) "true") }}
 store.enabled is false, but this cluster runs a voting member of the policy store: add store.enabled=true and store.join=true, which `causewayctl store grow` had set, or its entry in federation.members with voter, to your values; or run `causewayctl store remove-member` first
 {{- end }}
 {{- end }}
@@ -85,7 +86,7 @@ store.members names this cluster itself ({{ .Values.cluster.name }}): list only 
 this cluster is a voter and policyStore.endpoints is set: remove the endpoints to use the built-in store, or remove voter to use your own
 {{- end }}
 {{- else if $store.enabled }}
-{{- if not $token }}
+{{- if not (or $token $store.recovered) }}
 store.join is true and join.tokenSecretName is empty: only a cluster that has joined by a token can run a further member
 {{- end }}
 {{- if $store.members }}
