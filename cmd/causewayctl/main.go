@@ -104,6 +104,6 @@ func addCommands(root *cobra.Command, f *flags) {
 	group("Getting Started", initCommand(f), tokenCommand(f), joinCommand(f), exportCommand(f), statusCommand(f))
 	group("Troubleshooting", checkCommand(f), consoleCommand(f), explainCommand(f), latencyCommand(f), bypassCommand(f), supportBundleCommand(f))
 	group("Traffic", planCommand(f), simulateCommand(f), rolloutCommand(f), promoteCommand(f), unfenceCommand(f), drainCommand(f), undrainCommand(f), failbackCommand(f), drillCommand(f), policyCommand(f), bindCommand(f), unbindCommand(f), unexportCommand(f))
-	group("Administration", upgradeCommand(f), backupCommand(f), trustCommand(f), leaveCommand(f), authorsCommand(f), clusterCommand(f), storeCommand(f), dnsCommand(f), certsCommand(f), uninstallCommand(f))
+	group("Administration", upgradeCommand(f), backupCommand(f), recoverCommand(f), trustCommand(f), leaveCommand(f), authorsCommand(f), clusterCommand(f), storeCommand(f), dnsCommand(f), certsCommand(f), uninstallCommand(f))
 	root.AddCommand(versionCommand(f)) // beside help and completion
 }

@@ -45,6 +45,9 @@ func Take(ctx context.Context, kube client.Client, installed release.Release, f 
 		return nil, errors.New("only the founder of a built-in policy store is backed up: give the --context of the cluster in which `causewayctl init` ran; " +
 			"for an etcd of your own, run `causewayctl store backup`")
 	}
+	if store.Recovered {
+		return nil, errors.New("this store comes from a recovery, and `causewayctl init --restore` could not restore it: after a loss, run `causewayctl recover`, which needs no backup")
+	}
 	trust, err := rotation.NewClient(kube, namespace).Status(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBehind, err)

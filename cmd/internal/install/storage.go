@@ -31,16 +31,21 @@ var csiDrivers = map[string]string{
 // CheckStorage returns an error if the claim of the built-in store could not be bound. An empty
 // class is the cluster's default. It cannot tell whether an external provisioner works.
 func CheckStorage(ctx context.Context, kube client.Reader, class, size string) error {
-	need, err := resource.ParseQuantity(size)
-	if err != nil {
-		return fmt.Errorf("the store's size %q: want a quantity such as 4Gi", size)
-	}
 	var claim corev1.PersistentVolumeClaim
 	if err := kube.Get(ctx, client.ObjectKey{Namespace: namespace, Name: builtinstore.Claim}, &claim); client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("reading the store's claim: %w", err)
 	}
 	if claim.Status.Phase == corev1.ClaimBound {
 		return nil
+	}
+	return CheckNewStorage(ctx, kube, class, size)
+}
+
+// CheckNewStorage is CheckStorage for a claim that replaces the present one.
+func CheckNewStorage(ctx context.Context, kube client.Reader, class, size string) error {
+	need, err := resource.ParseQuantity(size)
+	if err != nil {
+		return fmt.Errorf("the store's size %q: want a quantity such as 4Gi", size)
 	}
 	var classes storagev1.StorageClassList
 	if err := kube.List(ctx, &classes); err != nil {

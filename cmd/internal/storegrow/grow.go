@@ -126,7 +126,7 @@ func (s *site) memberValues(o Options) release.Values {
 // founderValues make the founder's values, which win over the charter, say the same.
 func (s *site) founderValues(sites []*site) release.Values {
 	v := release.Values{}
-	if s.config.Declared {
+	if s.config.Declared || s.config.Recovered {
 		return v
 	}
 	others := s.others(sites)
