@@ -77,8 +77,14 @@ func namespaceTable(w io.Writer, s explain.Status, namespace string) {
 
 func statusHeader(w io.Writer, s explain.Status) {
 	_, _ = fmt.Fprintf(w, "Federation %s as cluster %s sees it (operator %s, epoch %d)\n", s.Federation, s.Cluster, s.Replica, s.Epoch)
+	if s.Store.Recover != "" {
+		say(w, "STORE LOST: %s", explain.RecoverAdvice(s.Store.Recover))
+	}
+	if s.Store.Withheld != "" {
+		say(w, "NO LEASE: %s", s.Store.Withheld)
+	}
 	_, _ = fmt.Fprintf(w, "Policy store: %s, revision %d, %s%s\n", s.Store.Reason, s.Store.Revision, proved(s.Store), note(s.Store.Message))
-	if s.Store.Warning != "" {
+	if s.Store.Warning != "" && s.Store.Recover == "" {
 		_, _ = fmt.Fprintf(w, "  Warning: %s. %s\n", s.Store.Warning, explain.StoreRemedy)
 	}
 	if len(s.Authors) > 0 {
@@ -87,7 +93,7 @@ func statusHeader(w io.Writer, s explain.Status) {
 	for _, d := range s.Disagreements {
 		_, _ = fmt.Fprintf(w, "  Warning: %s; see causewayctl check\n", d)
 	}
-	if s.AuthorsWarning != "" {
+	if s.AuthorsWarning != "" && s.Store.Recover == "" {
 		_, _ = fmt.Fprintf(w, "  Warning: %s. %s\n", s.AuthorsWarning, explain.AuthorsRemedy)
 	}
 	_, _ = fmt.Fprintf(w, "Gossip: %s, %d other members answer%s\n", s.Gossip.Reason, s.Gossip.Alive, note(s.Gossip.Message))

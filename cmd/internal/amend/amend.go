@@ -63,6 +63,8 @@ func (a Author) Ready(ctx context.Context, policy string) (explain.Authority, er
 	switch {
 	case err != nil:
 		return now, err
+	case now.Recover != "":
+		return now, errors.New("nothing was changed. " + explain.RecoverAdvice(now.Recover))
 	case !now.Current:
 		return now, errors.New("this cluster's operator does not reach the policy store, so nothing was changed: see `causewayctl status`")
 	case now.Obstacle != "":

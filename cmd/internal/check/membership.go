@@ -11,6 +11,7 @@ import (
 
 	api "github.com/causeway-mesh/causeway/apis/federation/v1alpha1"
 	"github.com/causeway-mesh/causeway/controllers/member/builtinstore"
+	"github.com/causeway-mesh/causeway/federation/explain"
 )
 
 func conditionOf(f *api.MeshFederation, kind string) *metav1.Condition {
@@ -77,6 +78,9 @@ func conditionRemedy(j judge, kind, reason string) string {
 	if kind == api.ConditionJoined { // its messages say what to do
 		return "Do as the message says, and see Joined in docs/reference/conditions.md. `causewayctl token create` in an author makes a new token."
 	}
+	if command := j.Status.Value.Store.Recover; kind == api.ConditionPolicyStoreReady && command != "" {
+		return explain.RecoverAdvice(command) + "." + seedAdvice(j)
+	}
 	spec := j.federation.Spec
 	var endpoints []string
 	for _, e := range spec.PolicyStore.Endpoints {
@@ -90,6 +94,8 @@ func conditionRemedy(j judge, kind, reason string) string {
 		api.ReasonSecretNotFound: createSecret,
 		api.ReasonSecretInvalid:  createSecret,
 		api.ReasonRewound:        "If the store was restored on purpose, run `causewayctl store accept`: docs/reference/policy-store.md#restore-a-snapshot",
+		api.ReasonRecovered:      recoveryRemedy,
+		api.ReasonUnconfirmed:    recoveryRemedy,
 		api.ReasonNoSpace:        "Run `causewayctl store reclaim`: docs/reference/policy-store.md#reclaim-space",
 		api.ReasonNameConflict: "Delete this cluster's MeshFederation and create it with a spec.cluster.name that no member has. " +
 			"If the other " + spec.Cluster.Name + " no longer exists, run `causewayctl store remove-cluster " + spec.Cluster.Name + "` instead, or join with a token of `causewayctl token create --replace`.",
@@ -115,10 +121,12 @@ func conditionRemedy(j judge, kind, reason string) string {
 	return cmp.Or(remedies[reason], "See "+kind+" in docs/reference/conditions.md, and the operators' logs.")
 }
 
+const recoveryRemedy = "Do as the message says: docs/reference/recovery.md"
+
 const repairName = "Repair the cluster's name first."
 
 const repairBuiltInSecret = "In the first cluster cert-manager writes the Secret " + builtinstore.SecretClient + ": describe the Certificate of that name. " +
-	"Other clusters get it when they join, and renew it from the store: docs/reference/policy-store.md#the-built-in-store"
+	"Another cluster gets a new one from `causewayctl recover --context FIRST OTHER`: docs/reference/recovery.md"
 
 // hasBuiltInStore says whether the cluster uses the built-in store: its founder names the Service, and the others name nothing.
 func hasBuiltInStore(j judge) bool {

@@ -88,6 +88,8 @@ func (r Request) policy(now explain.Authority) (explain.AuthoredValue, error) {
 	members := amend.Members(now, func(explain.AuthorityMember) bool { return true })
 	fences := policyadopt.Fences(now, r.Service)
 	switch {
+	case now.Recover != "":
+		return explain.AuthoredValue{}, fmt.Errorf("nothing was changed. %s, and then promote", explain.RecoverAdvice(now.Recover))
 	case !now.Current:
 		return explain.AuthoredValue{}, errors.New("this cluster's operator does not reach the policy store, so nothing was changed: use an author that does")
 	case !slices.Contains(amend.Members(now, func(m explain.AuthorityMember) bool { return m.Author }), now.Cluster):
