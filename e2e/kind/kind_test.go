@@ -121,6 +121,7 @@ func TestOverload(t *testing.T)        { new(overloadStory).play(t) }
 func TestOnCall(t *testing.T)          { new(onCallStory).play(t) }
 func TestHotROD(t *testing.T)          { new(hotRODStory).play(t) }
 func TestRestore(t *testing.T)         { new(restoreStory).play(t) }
+func TestRecover(t *testing.T)         { new(recoverStory).play(t) }
 func TestTheGuideInOrder(t *testing.T) { guideStory(t) }
 func TestLife(t *testing.T)            { new(lifeStory).play(t) }
 

@@ -7,25 +7,40 @@ import (
 	"slices"
 )
 
-// PowerCycle stops the nodes of all clusters, and then starts them in the order that gives each its address again.
+// PowerCycle stops the nodes of all clusters, and starts them again.
 func PowerCycle(ctx context.Context, clusters ...string) error {
-	nodes := map[netip.Addr]string{}
+	off, err := PowerOff(ctx, clusters...)
+	if err != nil {
+		return err
+	}
+	return off.PowerOn(ctx)
+}
+
+// Stopped are nodes that are off, by the address that each had.
+type Stopped map[netip.Addr]string
+
+// PowerOff stops the nodes of clusters at once.
+func PowerOff(ctx context.Context, clusters ...string) (Stopped, error) {
+	nodes := Stopped{}
 	for _, cluster := range clusters {
 		text, err := nodeAddress(ctx, cluster)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		address, err := netip.ParseAddr(text)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		nodes[address] = Node(cluster)
 	}
-	if _, err := run(ctx, nil, "docker", slices.AppendSeq([]string{"kill"}, maps.Values(nodes))...); err != nil {
-		return err
-	}
-	for _, address := range slices.SortedFunc(maps.Keys(nodes), netip.Addr.Compare) {
-		if _, err := run(ctx, nil, "docker", "start", nodes[address]); err != nil {
+	_, err := run(ctx, nil, "docker", slices.AppendSeq([]string{"kill"}, maps.Values(nodes))...)
+	return nodes, err
+}
+
+// PowerOn starts the nodes in the order that gives each its address again.
+func (s Stopped) PowerOn(ctx context.Context) error {
+	for _, address := range slices.SortedFunc(maps.Keys(s), netip.Addr.Compare) {
+		if _, err := run(ctx, nil, "docker", "start", s[address]); err != nil {
 			return err
 		}
 	}

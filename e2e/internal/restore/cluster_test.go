@@ -46,6 +46,8 @@ type cluster struct {
 	// podIP is its own, because gateways of all clusters open the same egress ports.
 	podIP                            string
 	feed, gateway, store, storePeers string
+	// kubeconfigs are those of all clusters, its own first.
+	kubeconfigs []string
 	// running are the functions that end its processes, by name.
 	running map[string]func(os.Signal)
 }
@@ -80,6 +82,9 @@ func newClusters(t *testing.T, contextsAndRegions ...string) []*cluster {
 			Name: "standard", Annotations: map[string]string{"storageclass.kubernetes.io/is-default-class": "true"},
 		}})
 		c.writeKubeconfig("admin", "")
+		for _, other := range append([]*cluster{c}, all...) {
+			c.kubeconfigs = append(c.kubeconfigs, other.path("admin.kubeconfig"))
+		}
 		c.writeKubeconfig("operator", "system:serviceaccount:"+namespace+":causeway-operator")
 	}
 	return all
@@ -111,7 +116,7 @@ func (c *cluster) command(ctx context.Context, program string, args ...string) *
 func (c *cluster) try(onLine func(string), args ...string) (string, error) {
 	c.Helper()
 	cmd := c.command(c.Context(), "causewayctl", args...)
-	cmd.Env = []string{"KUBECONFIG=" + c.path("admin.kubeconfig"), "CAUSEWAY_BACKUP_PASSPHRASE=" + passphrase}
+	cmd.Env = []string{"KUBECONFIG=" + strings.Join(c.kubeconfigs, ":"), "CAUSEWAY_BACKUP_PASSPHRASE=" + passphrase}
 	var out, said strings.Builder
 	cmd.Stdout = &out
 	stderr, err := cmd.StderrPipe()

@@ -131,10 +131,7 @@ func (c *cluster) startOperator() {
 // startGateway runs the gateway at c.gateway, which it reports to the operator as a pod does its IP.
 func (c *cluster) startGateway() {
 	c.Helper()
-	var env []string
-	if c.running["store"] != nil {
-		env = []string{"CAUSEWAY_STORE_ADDRESS=" + c.store, "CAUSEWAY_STORE_PEER_ADDRESS=" + c.storePeers}
-	}
+	env := []string{"CAUSEWAY_STORE_ADDRESS=" + c.store, "CAUSEWAY_STORE_PEER_ADDRESS=" + c.storePeers}
 	c.start("gateway", "causeway-gateway", env, "--instance=causeway-gateway-0", "--identity-dir="+c.mount(api.CertificateGateway), "--state-dir="+c.path("none"),
 		"--listen="+c.gateway, "--advertise="+c.gateway, "--local-address="+c.podIP, "--operators="+c.feed, "--admin-address="+testport.Reserve(c))
 }
