@@ -98,6 +98,7 @@ nav:
           - reference/networks.md
           - reference/resilience.md
           - reference/policy-store.md
+          - reference/recovery.md
           - reference/gitops.md
           - reference/guards.md
       - Diagnosis:
@@ -175,3 +176,4 @@ nav:
           - design/adr/0042-a-symptom-is-shown-with-its-cause.md
           - design/adr/0043-nearness-orders-targets.md
           - design/adr/0044-a-policy-changes-only-what-it-sets.md
+          - design/adr/0045-a-federation-lives-while-one-member-does.md
