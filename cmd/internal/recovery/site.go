@@ -110,7 +110,7 @@ func (s *site) reachesStore() bool {
 
 // joined is the latest recovery that the cluster is part of, or is becoming part of.
 func (s *site) joined() federation.Recovery {
-	return s.record.Recovery.Recovery.Or(s.saved.Charter.Recovered.Recovery)
+	return s.record.Recovery.Or(s.saved.Charter.Recovered.Recovery)
 }
 
 // unfinished reports whether the cluster is the host of a recovery that was interrupted.

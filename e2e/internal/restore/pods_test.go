@@ -49,7 +49,7 @@ func (c *cluster) lose() {
 // startPods runs the chart's workloads, and reports them as ready.
 func (c *cluster) startPods() {
 	c.Helper()
-	c.start("cert-manager", "cert-manager-controller", nil, "--kubeconfig="+c.path("admin.kubeconfig"), "--namespace="+namespace)
+	c.startCertManager()
 	var member appsv1.StatefulSet
 	hosts := c.has(namespace, builtinstore.Name, &member)
 	if hosts {
@@ -74,6 +74,11 @@ func (c *cluster) startPods() {
 		s.Status = appsv1.StatefulSetStatus{ObservedGeneration: s.Generation, Replicas: n, UpdatedReplicas: n, ReadyReplicas: n}
 		c.must(c.kube.Status().Update(c.Context(), &s))
 	}
+}
+
+func (c *cluster) startCertManager() {
+	c.Helper()
+	c.start("cert-manager", "cert-manager-controller", nil, "--kubeconfig="+c.path("admin.kubeconfig"), "--namespace="+namespace)
 }
 
 // mount waits for a Secret, and returns a directory with its files.

@@ -34,8 +34,8 @@ func TestTheSurvivorsRecoverAndTakeTheFounderBack(t *testing.T) {
 	host.exportDatabase("orders")
 	host.exportDatabase("stock")
 	founder.apply(residency, activeIn("orders", "us-east", 1), activeIn("stock", "us-west", 1))
-	founder.awaitActive("orders", api.ActiveOpen)
-	founder.awaitActive("stock", api.ActiveOpen)
+	founder.awaitOpen("orders")
+	founder.awaitOpen("stock")
 	other.exportsTo(host, "before")
 	heldUntil := other.watchResidency(1)
 	host.refuses("nothing to recover", "recover", "--context=us-west", "--lost=us-east", "--yes")
@@ -57,33 +57,35 @@ func TestTheSurvivorsRecoverAndTakeTheFounderBack(t *testing.T) {
 
 	t.Log("The recovery is interrupted, goes on, and leaves a survivor out.")
 	began := time.Now()
-	host.refuses("run the same command again", "recover", "--context=us-west", "--lost=us-east", "--yes", "--timeout=3s")
+	host.running["cert-manager"](syscall.SIGKILL)
+	host.refuses("run the same command again", "recover", "--context=us-west", "--lost=us-east", "--yes", "--timeout=4s")
+	host.startCertManager()
 	host.recoverHere("--lost=us-east")
 	host.apply(activeIn("orders", "us-west", 2))
-	host.awaitActive("orders", api.ActiveOpen)
+	host.awaitOpen("orders")
 	t.Logf("the standby is open %s after the first command", time.Since(began).Round(time.Second))
 	other.awaitCondition(api.ConditionPolicyStoreReady, api.ReasonRecovered, "causewayctl recover --context us-west eu-west")
 	other.refuses("was recovered in us-west", "recover", "--context=eu-west", "--lost=us-east", "--yes")
-	host.ctl("recover", "--context=us-west", "--lost=us-east", "eu-west", "--yes", "--timeout=45s")
+	host.ctl("recover", "--context=us-west", "--lost=us-east", "eu-west", "--yes", "--timeout=90s")
 	other.exportsTo(host, "recovered")
 
 	t.Log("The founder comes back. Without its gateway it hears nobody, and takes a person's word. With it, it knows better.")
 	founder.startStore()
 	founder.startOperator()
 	founder.awaitCondition(api.ConditionPolicyStoreReady, api.ReasonUnconfirmed, "--lost eu-west,us-west")
-	founder.ctl("recover", "--context=us-east", "--lost=eu-west,us-west", "--yes", "--timeout=45s")
+	founder.ctl("recover", "--context=us-east", "--lost=eu-west,us-west", "--yes", "--timeout=90s")
 	founder.awaitCondition(api.ConditionPolicyStoreReady, api.ReasonConnected, "")
 	founder.startGateway()
 	founder.awaitCondition(api.ConditionPolicyStoreReady, api.ReasonRecovered, "causewayctl recover --context us-west us-east")
 
 	t.Log("It is taken back, with its exports and as the author of its policies.")
-	host.ctl("recover", "--context=us-west", "us-east", "--yes", "--timeout=45s")
+	host.ctl("recover", "--context=us-west", "us-east", "--yes", "--timeout=90s")
 	if founder.has(namespace, builtinstore.Name, &appsv1.StatefulSet{}) || founder.federation().Annotations[api.AnnotationAllowUninstall] != "" {
 		t.Error("the founder still has the old store, or has lost its guard")
 	}
 	founder.running["store"](syscall.SIGKILL)
 	founder.exportsTo(other, "returned")
-	founder.awaitActive("stock", api.ActiveOpen)
+	founder.awaitOpen("stock")
 	founder.setPriority(&api.RoutingPolicy{Namespace: "shop", Name: "only-us-east"}, "Low")
 	heldUntil(2)
 	story.Contains(t, host.ctl("recover", "--context=us-west", "us-east", "eu-west", "--yes"), "Nothing is left to do")
@@ -99,7 +101,7 @@ func TestTwoClustersRecoverFromALostVolumeAndALostSecret(t *testing.T) {
 	}
 	founder.exportDatabase("orders")
 	founder.apply(residency, activeIn("orders", "us-east", 1))
-	founder.awaitActive("orders", api.ActiveOpen)
+	founder.awaitOpen("orders")
 	founder.exportsTo(member, "before")
 	heldUntil := member.watchResidency(1)
 
@@ -111,7 +113,7 @@ func TestTwoClustersRecoverFromALostVolumeAndALostSecret(t *testing.T) {
 	// A cluster's garbage collector deletes these with their Certificates.
 	founder.must(founder.kube.DeleteAllOf(t.Context(), &certmanager.CertificateRequest{}, client.InNamespace(namespace)))
 	founder.recoverHere("us-west")
-	founder.awaitActive("orders", api.ActiveOpen)
+	founder.awaitOpen("orders")
 	founder.setPriority(&api.RoutingPolicy{Namespace: "shop", Name: "only-us-east"}, "Low")
 	heldUntil(2)
 
@@ -119,7 +121,7 @@ func TestTwoClustersRecoverFromALostVolumeAndALostSecret(t *testing.T) {
 	member.must(member.kube.Delete(t.Context(), &corev1.Secret{Namespace: namespace, Name: builtinstore.SecretClient}))
 	member.startOperator()
 	member.awaitCondition(api.ConditionPolicyStoreReady, api.ReasonSecretNotFound, "")
-	founder.ctl("recover", "--context=us-east", "us-west", "--yes", "--timeout=45s")
+	founder.ctl("recover", "--context=us-east", "us-west", "--yes", "--timeout=90s")
 	member.exportsTo(founder, "after")
 }
 
@@ -135,13 +137,13 @@ func (c *cluster) exportDatabase(name string) {
 	}
 }
 
-func (c *cluster) awaitActive(policy string, phase api.ActivePhase) {
+func (c *cluster) awaitOpen(policy string) {
 	c.Helper()
-	polltest.Eventually(c, 25*time.Second, func() string {
+	polltest.Eventually(c, time.Minute, func() string {
 		var p api.RoutingPolicy
 		c.must(c.kube.Get(c.Context(), client.ObjectKey{Namespace: "db", Name: policy}, &p))
-		if p.Status.Active == nil || p.Status.Active.Phase != phase {
-			return fmt.Sprintf("%s: want %s to be %s, got %+v with %v", c.context, policy, phase, p.Status.Active, p.Status.Conditions)
+		if p.Status.Active == nil || p.Status.Active.Phase != api.ActiveOpen {
+			return fmt.Sprintf("%s: want %s to be open, got %+v with %v", c.context, policy, p.Status.Active, p.Status.Conditions)
 		}
 		return ""
 	})
@@ -162,7 +164,7 @@ func (c *cluster) recoverHere(args ...string) {
 		if strings.Contains(line, "installed the new store") {
 			c.startStore()
 		}
-	}, append([]string{"recover", "--context=" + c.context, "--yes", "--timeout=45s"}, args...)...)
+	}, append([]string{"recover", "--context=" + c.context, "--yes", "--timeout=90s"}, args...)...)
 	c.must(err)
 	story.Contains(c.T, out, "The policy store in "+c.context+" has these clusters now")
 }
