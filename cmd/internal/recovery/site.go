@@ -113,9 +113,11 @@ func (s *site) joined() federation.Recovery {
 	return s.record.Recovery.Or(s.saved.Charter.Recovered.Recovery)
 }
 
-// unfinished reports whether the cluster is the host of a recovery that was interrupted.
+// unfinished reports whether the cluster is the host of a recovery that was interrupted. If its store has worked and is
+// lost again, that takes a new recovery.
 func (s *site) unfinished() bool {
-	return s.record.Recovery.Own && s.record.Recovery.Stage != builtinstore.Done
+	own := s.record.Recovery
+	return own.Own && own.Stage != builtinstore.Done && (s.reachesStore() || own.Follows(s.saved.Charter.Recovered.Recovery))
 }
 
 // hears reports whether the cluster, or one that it reaches, has a sign of life from a member.

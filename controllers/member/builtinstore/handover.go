@@ -101,10 +101,11 @@ func (r *round) noteSilent(ctx context.Context) error {
 	return r.ensureConfigMap(ctx, ConfigMapStatus, r.owner, r.status.data())
 }
 
-// fill gives the store of a recovery the values that the command has left here.
+// fill gives the store of a recovery the values that the command has left here. They are outdated once the store
+// has a charter of its own, also if the command was interrupted and has not deleted them.
 func (r *round) fill(ctx context.Context) error {
 	recovery := r.cfg.record.Recovery
-	if !recovery.Own || recovery.Stage != Switched {
+	if !recovery.Own || recovery.Stage != Switched || !recovery.Follows(r.view.Charter.Recovered.Recovery) {
 		return nil
 	}
 	values, _, err := r.seed.Recall(ctx)
