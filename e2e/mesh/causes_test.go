@@ -27,6 +27,9 @@ import (
 // A cause shows within causeWithin of its fault, and is gone within clearWithin of the repair.
 const causeWithin, clearWithin = 20 * time.Second, 30 * time.Second
 
+// linkStall is half of the round trip to us-east. This process carries the links, so such a stall of it makes one slow.
+const linkStall = 35 * time.Millisecond
+
 // podTime is how long the pods of these acts usually take.
 const podTime = 20 * time.Millisecond
 
@@ -133,7 +136,11 @@ func (w *webService) awaitOnly(t *testing.T, within time.Duration, causes []expl
 	t.Helper()
 	began := time.Now()
 	d := w.awaitDiagnosis(t, func(d explain.Diagnosis) bool {
-		if !slices.Contains(append(causes, explain.CauseNone, explain.CauseUndecided, explain.CauseGateways), d.Cause) {
+		switch lately := time.Now().Add(-causeWithin); {
+		case slices.Contains(append(causes, explain.CauseNone, explain.CauseUndecided, explain.CauseGateways), d.Cause):
+		case d.Cause == explain.CauseLinkSlow && w.meter.Stall(lately) >= linkStall:
+			w.meter.Missed(t, lately, fmt.Sprintf("this process has delayed the link that it carries: %s", d))
+		default:
 			t.Errorf("a wrong cause, %s: %s", d.Cause, d)
 		}
 		return ok(d)
